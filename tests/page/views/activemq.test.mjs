@@ -142,7 +142,7 @@ testMore('own destinations and consumers, a delay, and clear errors for bad inpu
   await page.click('[data-do=add-destination]')
   await page.fill('dialog [name=name]', 'a,b')
   await page.keyboard.press('Enter')
-  await says(page, 'dialog .error', /A name has no comma/)
+  await says(page, 'dialog .error', /A name can't contain a comma/)
   await submit(page, { name: 'prices', kind: 'topic' })
   await choose(page, 'prices', 'consume')
   await page.check('dialog [name=durable]')
@@ -300,7 +300,7 @@ testMore(
     await picture(page, 'activemq-others.png')
     assert.doesNotMatch(await page.textContent('main'), /Advisory/)
     await choose(page, 'Consumer.A.VirtualTopic.Sales', 'delete')
-    await says(page, '.toast', /has a consumer of another program/)
+    await says(page, '.toast', /has a consumer in another program/)
     await page.click('[data-entry=inspect]')
     await becomes(() => rows(page, 'subscribers'), ['shop | not durable | shop | price.> | 0 | 2 | 2'])
   },

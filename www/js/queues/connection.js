@@ -3,33 +3,53 @@ import { AMQPWebSocketClient } from '@cloudamqp/amqp-client'
 import { t } from '../i18n/index.js'
 import { path, server } from './server.js'
 
+/**
+ * @typedef {import('./types.js').Connection<import('./types.js').AmqpConsumerSetup, import('./types.js').AmqpMessage>} Connection
+ * @typedef {import('./types.js').ConnectOptions} ConnectOptions
+ * @typedef {import('@cloudamqp/amqp-client').AMQPChannel} Channel
+ */
+
 /** The page has a user of its own, so that it depends on nobody's password and changes nobody's permissions. */
 export const USER = 'tabmq-page'
 const PASSWORD = crypto.getRandomValues(new Uint32Array(4)).join('')
+const LOGINS_MAX = 4
+const [TRANSIENT, PERSISTENT] = [1, 2]
 
-/**
- * @typedef {object} Connection
- * @property {import('@cloudamqp/amqp-client').AMQPChannel} channel
- * @property {() => void} cut closes the socket without a word, as the end of a process does
- */
+/** The permissions that are being granted, by virtual host. @type {Map<string, Promise<unknown>>} */
+const granting = new Map()
 
-/** @param {string} vhost @param {string} name @param {() => void} closed @returns {Promise<Connection>} */
-export async function connect(vhost, name, closed) {
-  try {
-    return await logIn(vhost, name, closed)
-  } catch {
-    // The user is missing, or another tab has given it another password.
+/** @param {string} vhost */
+function grant(vhost) {
+  const put = async () => {
     await server.api('PUT', path`users/${USER}`, { password: PASSWORD, tags: '' })
     await server.api('PUT', path`permissions/${vhost}/${USER}`, { configure: '.*', write: '.*', read: '.*' })
-    return logIn(vhost, name, closed)
+  }
+  const granted = granting.get(vhost) ?? put().finally(() => granting.delete(vhost))
+  granting.set(vhost, granted)
+  return granted
+}
+
+/** @param {ConnectOptions} options @returns {Promise<Connection>} */
+export async function connect(options) {
+  for (let logins = 1; ; logins++) {
+    try {
+      return await logIn(options)
+    } catch (error) {
+      if (logins === LOGINS_MAX) throw error
+      // The user is missing, or another tab has given it another password.
+      await grant(options.vhost)
+    }
   }
 }
 
-/** @param {string} vhost @param {string} name @param {() => void} closed @returns {Promise<Connection>} */
-async function logIn(vhost, name, closed) {
+/** @param {ConnectOptions} options @returns {Promise<Connection>} */
+async function logIn({ vhost, name, confirms, closed }) {
   const queues = await server.open()
   if (!server.isUp) throw new Error(t('queues.isDown'))
   const socket = new queues.WebSocket('ws://tabmq')
+  let isOpen = false
+  // Before the client's listener, so that the owner of a call knows why that fails.
+  socket.addEventListener('close', () => isOpen && closed())
   const client = new AMQPWebSocketClient({ url: 'ws://tabmq', vhost, username: USER, password: PASSWORD, name })
   // The client takes the global class, and only within `connect`.
   const { WebSocket } = globalThis
@@ -43,12 +63,76 @@ async function logIn(vhost, name, closed) {
   try {
     await connecting
     const channel = await client.channel()
-    socket.addEventListener('close', closed)
+    if (confirms) await channel.confirmSelect()
+    isOpen = true
     // The call that has caused an error of the channel rejects with it.
     channel.onerror = () => socket.close()
-    return { channel, cut: () => socket.close() }
+    return { label: name, cut: () => socket.close(), ...callsOf(channel) }
   } catch (error) {
     socket.close()
     throw error instanceof Error ? error : new Error(t('queues.isDown'))
+  }
+}
+
+/** The client would write an integer between 2^31 and 2^32 as a negative one. @param {import('./types.js').Headers} headers */
+const tableOf = (headers) =>
+  Object.fromEntries(
+    Object.entries(headers).map(([name, value]) => [
+      name,
+      Number.isSafeInteger(value) && Math.abs(Number(value)) >= 2 ** 31 ? BigInt(value) : value,
+    ]),
+  )
+
+/** @param {Channel} channel @param {import('@cloudamqp/amqp-client').AMQPMessage} message @returns {import('./types.js').Received} */
+function receivedOf(channel, message) {
+  const { headers, replyTo, correlationId } = message.properties
+  const reply = (/** @type {string} */ text) =>
+    channel.basicPublish('', replyTo ?? '', text, { contentType: 'text/plain', correlationId }).catch(() => {})
+  return {
+    id: Number(headers?.['x-tabmq-id'] ?? -1),
+    body: /** @type {Uint8Array | null} */ (message.body),
+    routingKey: message.routingKey,
+    redelivered: message.redelivered,
+    group: null,
+    endsGroup: false,
+    correlationId: correlationId ?? '',
+    reply: replyTo ? reply : null,
+    settle: (outcome) => (outcome === 'ack' ? message.ack() : message.reject(outcome === 'requeue')).catch(() => {}),
+  }
+}
+
+/** @param {Channel} channel @returns {Omit<Connection, 'label' | 'cut'>} */
+function callsOf(channel) {
+  const declareTemporary = async () => (await channel.queueDeclare('', { exclusive: true })).name
+  /** @type {NonNullable<Connection['setBinding']>} */
+  const setBinding = (queue, { exchange, key, arguments: given }, isBound) =>
+    channel[isBound ? 'queueBind' : 'queueUnbind'](queue, exchange, key, tableOf(given))
+  return {
+    setBinding,
+    async consume({ queue, bindings, prefetch, ack }, tag, received, cancelled) {
+      const name = queue ?? (await declareTemporary())
+      for (const binding of bindings) await setBinding(name, binding, true)
+      await channel.prefetch(prefetch)
+      const consumer = await channel.basicConsume(name, { tag, noAck: ack === 'auto' }, (message) =>
+        received(receivedOf(channel, message)),
+      )
+      // The server cancels a consumer whose queue is deleted.
+      consumer.wait().catch(() => channel.closed || cancelled())
+      return queue === null ? name : ''
+    },
+    async listenForReplies(tag, received) {
+      const name = await declareTemporary()
+      await channel.basicConsume(name, { tag, noAck: true }, (message) => received(receivedOf(channel, message)))
+      return name
+    },
+    async send({ exchange, key, text, headers, persistent, correlationId, ...message }, replyTo = message.replyTo) {
+      await channel.basicPublish(exchange, key, text, {
+        contentType: 'text/plain',
+        deliveryMode: persistent ? PERSISTENT : TRANSIENT,
+        headers: tableOf(headers),
+        ...(replyTo && { replyTo }),
+        ...(correlationId && { correlationId }),
+      })
+    },
   }
 }

@@ -1,160 +1,143 @@
-// A consumer of Play, in any protocol. It has a connection of its own, and goes on while another view is shown.
-import { explain, t } from '../i18n/index.js'
+// A consumer of Play. What it holds and has done is what its connection really received.
+import { t } from '../i18n/index.js'
 import { toast } from '../kit/toasts.js'
-import { Notifier } from '../notifier.js'
-import { TAB, server } from './server.js'
+import { Client, changes, textOf } from './client.js'
+import { LIMITS } from './setup-check.js'
 
 /**
- * @typedef {import('../views/picture/queues/types.js').Consumer} Drawn
- * @typedef {{ prefetch: number, isManual: boolean }} Settings
- * @typedef {'ack' | 'requeue' | 'reject'} Outcome
- * @typedef {{ text: string, settle: (outcome: Outcome) => void }} Delivery
- * @typedef {object} Run one connection of a consumer. After that has ended, these calls have no effect.
- * @property {(cut: () => void) => boolean} opened takes the way to close it; false if it is not wanted any more
- * @property {(delivery: Delivery) => void} received
- * @property {() => void} closed
- * @property {() => void} cancelled its queue was deleted
+ * @typedef {import('./types.js').ConsumerSetup} Setup
+ * @typedef {import('./types.js').Received} Received
+ * @typedef {import('./types.js').Outcome} Outcome
+ * @typedef {import('../views/picture/queues/types.js').Delivery} Delivery
  */
 
-/** How long a consumer works on a message before it acks, in ms: long enough to kill it meanwhile. */
-const WORK_MS = 4000
-const DONE_MAX = 4
-const TEXT_MAX = 40
+const LOG_MAX = 50
+/** The most groups whose names are remembered. */
+const GROUPS_MAX = 20
+/** Without a prefetch, a slow consumer would fill the tab's memory. It is killed beyond so many messages. */
+const HELD_MAX = 200_000
+const REPLY_CHARS_MAX = 100_000
 
-export const changes = new Notifier()
-/** @type {Set<Consumer>} */
-export const consumers = new Set()
+/** @param {Received} received @returns {Delivery} */
+export const deliveryOf = ({ id, body, routingKey, redelivered, group }) => ({
+  id,
+  text: textOf(body),
+  ...(routingKey !== undefined && { routing_key: routingKey }),
+  redelivered,
+  group,
+  outcome: null,
+})
 
-/** The beginning of a body. @param {Uint8Array | null} body */
-export const textOf = (body) => new TextDecoder().decode(body?.subarray(0, TEXT_MAX * 4)).slice(0, TEXT_MAX)
+/** What can only be chosen when a consumer starts. @param {Setup} setup */
+const fixedPart = (setup) =>
+  JSON.stringify([
+    setup.prefetch,
+    setup.ack === 'auto',
+    'from' in setup ? [setup.from, setup.selector, setup.durable] : setup.queue,
+  ])
 
-export class Consumer {
-  #cut = () => {}
-  /** Counts the starts and ends, so that nothing of an earlier connection has an effect. */ #run = 0
+/** @param {Setup} setup */
+const bindingsOf = (setup) =>
+  new Map('bindings' in setup ? setup.bindings.map((one) => [JSON.stringify(one), one]) : [])
+
+export class Consumer extends Client {
   #timer = 0
-  /** `stopped`: it waits for the queue server. @type {'starting' | 'running' | 'stopped' | 'crashed'} */ state =
-    'crashed'
-  /** Its unacked messages, the oldest first. @type {Delivery[]} */ held = []
-  /** The texts that it has acked last, the newest first. @type {string[]} */ done = []
+  /** @type {WeakMap<Delivery, Received>} */ #received = new WeakMap()
+  /** What it has not finished, the oldest first. @type {Delivery[]} */ held = []
+  /** Its last deliveries, also of earlier connections, the oldest first. @type {Delivery[]} */ log = []
+  /** The deliveries that it has finished last, the newest first. @type {Delivery[]} */ done = []
+  /** Its work on the oldest held message. @type {{ startedAt: number, ms: number } | undefined} */ work
+  /** The message groups that it has got on this connection. @type {Set<string>} */ groups = new Set()
+  /** AMQP: the name of its last temporary queue. */ temporaryQueue = ''
 
-  /** @param {string} name @param {Settings} settings */
-  constructor(name, settings) {
-    this.name = name
-    this.tag = `${name}-${TAB}`
-    this.settings = settings
-    consumers.add(this)
+  /** It does not start yet. @param {import('./types.js').Broker} broker @param {string} vhost @param {Setup} setup */
+  constructor(broker, vhost, setup) {
+    super(broker, vhost, setup.name)
+    this.setup = setup
   }
 
-  /** @abstract Connects and subscribes. @param {Run} _run */
-  async open(_run) {}
-
-  /** Rejects if the server refuses it. */
-  async connect() {
-    this.#end('starting')
-    const run = this.#run
-    const isCurrent = () => run === this.#run
-    try {
-      await this.open({
-        opened: (cut) => {
-          if (isCurrent()) this.#cut = cut
-          else cut()
-          return isCurrent()
-        },
-        received: (delivery) => {
-          if (isCurrent()) this.held.push(delivery)
-          this.#work()
-        },
-        closed: () => isCurrent() && this.state === 'running' && this.#end('stopped'),
-        cancelled: () => isCurrent() && this.remove(),
-      })
-      if (isCurrent()) this.state = 'running'
-      changes.changed()
-    } catch (error) {
-      if (!isCurrent()) return
-      this.#end(server.isUp ? 'crashed' : 'stopped')
-      if (server.isUp) throw error
-    }
+  get connectOptions() {
+    return { clientId: 'from' in this.setup ? this.setup.durable?.clientId : undefined }
   }
 
-  async start() {
-    await this.connect().catch((error) => {
-      toast(t('queues.notConsuming', { name: this.name, reason: explain(error) }), 'bad')
-      this.refused()
-    })
+  /** @param {import('./types.js').Connection} connection @param {() => boolean} isCurrent */
+  async opened(connection, isCurrent) {
+    const received = (/** @type {Received} */ message) => isCurrent() && this.#take(message)
+    const queue = await connection.consume(this.setup, this.tag, received, () => isCurrent() && this.lose())
+    if (isCurrent()) this.temporaryQueue = queue
   }
 
-  /** What it does after a start that has failed. */
-  refused() {
-    this.remove()
+  ended() {
+    this.#rest()
+    for (const delivery of this.held) delivery.outcome = 'lost'
+    ;[this.held, this.groups] = [[], new Set()]
   }
 
-  kill() {
-    this.#end('crashed')
-  }
-
-  remove() {
-    consumers.delete(this)
-    this.kill()
-  }
-
-  /** A prefetch is fixed when a consumer starts, so another one needs a new start. @param {Settings} settings */
-  change(settings) {
-    const mustStart = settings.prefetch !== this.settings.prefetch && this.state !== 'crashed'
-    this.settings = settings
-    if (mustStart) this.start()
-    else this.#work()
+  /** Takes another setup on the same connection, if that is possible. False if it must connect again. @param {Setup} setup */
+  async change(setup) {
+    const { setup: before, connection } = this
+    this.setup = setup
+    if (this.state !== 'running' || fixedPart(before) !== fixedPart(setup)) return false
+    if (before.ack !== setup.ack || before.workMs !== setup.workMs) this.#rest()
+    this.#continue()
+    const [had, has] = [bindingsOf(before), bindingsOf(setup)]
+    for (const [key, binding] of new Map([...had, ...has]))
+      if (had.has(key) !== has.has(key)) await connection?.setBinding?.(this.temporaryQueue, binding, has.has(key))
+    return true
   }
 
   /** Settles its oldest message. @param {Outcome} outcome */
   settle(outcome) {
-    const delivery = this.held.shift()
-    if (!delivery) return
-    if (outcome === 'ack') this.done = [delivery.text, ...this.done].slice(0, DONE_MAX)
-    delivery.settle(outcome)
+    this.#finish(outcome)
+    this.#continue()
+  }
+
+  /** @param {Received} message */
+  #take(message) {
+    if (this.held.length === HELD_MAX) {
+      toast(t('build.holdsTooMany', { name: this.name, max: HELD_MAX }), 'bad')
+      return this.end('crashed')
+    }
+    const delivery = deliveryOf(message)
+    this.#received.set(delivery, message)
+    this.held.push(delivery)
+    if (this.log.push(delivery) > LOG_MAX) this.log.shift()
+    if (message.group && message.endsGroup) this.groups.delete(message.group)
+    else if (message.group && this.groups.size < GROUPS_MAX) this.groups.add(message.group)
+    this.#continue()
+  }
+
+  /** @param {Outcome} outcome */
+  #finish(outcome) {
     this.#rest()
-    this.#work()
+    const delivery = this.held.shift()
+    const message = delivery && this.#received.get(delivery)
+    if (!message) return
+    this.#received.delete(delivery)
+    const { reply, ack } = this.setup
+    if (outcome === 'ack' && reply !== null && message.reply) {
+      const text = reply.split('{body}').join(textOf(message.body, LIMITS.textBytes)).slice(0, REPLY_CHARS_MAX)
+      message.reply(text)
+      delivery.reply = text
+    }
+    if (ack !== 'auto') message.settle(outcome)
+    delivery.outcome = ack === 'auto' ? 'auto' : outcome
+    if (outcome === 'ack') this.done = [delivery, ...this.done.slice(0, 3)]
   }
 
-  /** The consumer for the picture, also while the server does not have it. @param {string} queue @param {Drawn[]} theirs the server's @returns {Drawn} */
-  drawn(queue, theirs) {
-    const { name: label, tag, state, settings } = this
-    const id = -1 - [...consumers].indexOf(this)
-    const absent = { id, tag, queue, prefetch: settings.prefetch, connection: -1, no_ack: false, active: true }
-    const known = state === 'running' && theirs.find((one) => one.tag === tag)
-    const done = this.done.map((text) => ({ id: -1, text }))
-    return { ...(known || { ...absent, unacked: 0, messages: [] }), label, state, done }
-  }
-
-  #work() {
-    if (this.settings.isManual) this.#rest()
-    else if (this.held.length) this.#timer ||= window.setTimeout(() => this.settle('ack'), WORK_MS)
+  /** Begins the work on its oldest message. */
+  #continue() {
+    const { ack, workMs: ms } = this.setup
+    if (ack !== 'manual' && !ms) while (this.held.length) this.#finish('ack')
+    if (ack !== 'manual' && this.held.length && !this.work) {
+      this.work = { startedAt: Date.now(), ms }
+      this.#timer = window.setTimeout(() => this.settle('ack'), ms)
+    }
     changes.changed()
   }
 
   #rest() {
     clearTimeout(this.#timer)
-    this.#timer = 0
-  }
-
-  /** @param {Consumer['state']} state */
-  #end(state) {
-    this.#run++
-    this.#rest()
-    this.#cut()
-    ;[this.#cut, this.held, this.state] = [() => {}, [], state]
-    changes.changed()
+    this.work = undefined
   }
 }
-
-/** A name that no consumer has. @param {string} stem @param {string[]} [taken] further names */
-export function freeName(stem, taken = []) {
-  const names = new Set([...taken, ...[...consumers].map(({ name }) => name)])
-  let number = 1
-  while (names.has(`${stem}-${number}`)) number++
-  return `${stem}-${number}`
-}
-
-// As a real worker does, a consumer connects again when the server is back.
-server.onChange(() => {
-  if (server.isUp) for (const consumer of consumers) if (consumer.state === 'stopped') consumer.start()
-})

@@ -35,9 +35,14 @@ export class Poll {
       this.#host.requestUpdate()
       this.refresh()
     }
+    const opened = async () => {
+      changed()
+      // After a reload, Play's clients run again with any view of queues.
+      if (app.isPlayground) (await import('./clients.js')).resumeClients()
+    }
     this.#host.own(server.onChange(changed))
     // The server's state shows a failure.
-    const open = () => server.waitsForUser || server.open().then(changed, () => {})
+    const open = () => server.waitsForUser || server.open().then(opened, () => {})
     const tick = () => (server.state === 'loading' ? open() : this.silence ? changed() : this.refresh())
     this.#host.own(app.store.every(EVERY_MS, tick))
     document.addEventListener('visibilitychange', changed)

@@ -141,3 +141,48 @@ export interface Setups {
 
 export type Message = AmqpMessage | JmsMessage
 export type ConsumerSetup = AmqpConsumerSetup | JmsConsumerSetup
+
+export type Outcome = 'ack' | 'requeue' | 'reject'
+
+/** A message as a connection hands it to its client. */
+export interface Received {
+  /** As in the scene; -1 if the server has not named it. */
+  id: number
+  body: Uint8Array | null
+  routingKey: string | undefined
+  redelivered: boolean
+  group: string | null
+  /** It closes its group. */
+  endsGroup: boolean
+  correlationId: string
+  /** Sends a text to the message's `reply_to`; null if it has none. */
+  reply: ((text: string) => void) | null
+  /** If the connection has just closed, this has no effect, and the message is delivered again. */
+  settle(outcome: Outcome): void
+}
+
+/** A connection of the page, in AMQP or STOMP. */
+export interface Connection<Setup = ConsumerSetup, Sent = Message> {
+  /** Its name in the scene. */
+  label: string
+  /** Closes the socket without a word, as the end of a process does. */
+  cut(): void
+  /** Resolves with the name of the temporary queue, or ''. `cancelled` is called if the queue is deleted. */
+  consume(setup: Setup, tag: string, received: (message: Received) => void, cancelled: () => void): Promise<string>
+  /** Consumes from a temporary queue without acks. Resolves with the value for `reply_to`. */
+  listenForReplies(tag: string, received: (message: Received) => void): Promise<string>
+  /** Resolves with its confirm or receipt. `replyTo` is from `listenForReplies`. */
+  send(message: Sent, replyTo?: string): Promise<void>
+  /** AMQP: changes a binding of its temporary queue. */
+  setBinding?(queue: string, binding: TemporaryBinding, isBound: boolean): Promise<void>
+}
+
+export interface ConnectOptions {
+  vhost: string
+  name: string
+  /** STOMP: that of a durable subscription. */
+  clientId?: string | undefined
+  /** AMQP: it waits for confirms. */
+  confirms?: boolean
+  closed: () => void
+}

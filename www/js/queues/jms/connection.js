@@ -2,19 +2,25 @@
 import { Client } from '@stomp/stompjs'
 import { webSocketFactory } from '../../../sdk/amqp.js'
 import { t } from '../../i18n/index.js'
-import { server } from '../server.js'
+import { TAB, server } from '../server.js'
+import { stompName } from './destination.js'
 
 /**
- * @typedef {object} Connection
- * @property {(write: (client: Client, receipt: string) => void) => Promise<void>} ask resolves with the frame's receipt, and rejects with its ERROR
- * @property {() => void} cut closes the socket without a word, as the end of a process does
+ * @typedef {import('../types.js').Connection<import('../types.js').JmsConsumerSetup, import('../types.js').JmsMessage>} Connection
+ * @typedef {(write: (client: Client, receipt: string) => void) => Promise<void>} Ask resolves with the frame's receipt,
+ *   and rejects with its ERROR
  */
 
 /** Stands for CONNECT, which has no receipt. */
 const CONNECT = ''
+const REPLIES = '/temp-queue/replies'
 
-/** @param {string} clientId @param {() => void} closed @returns {Promise<Connection>} */
-export async function connect(clientId, closed) {
+let connections = 0
+
+/** @param {import('../types.js').ConnectOptions} options @returns {Promise<Connection>} */
+export async function connect({ name, closed, ...options }) {
+  // The server may not have noticed yet that an earlier connection has closed, so each one has a new id.
+  const clientId = options.clientId ?? `${name.endsWith(`-${TAB}`) ? name : `${name}-${TAB}`}.${++connections}`
   const queues = await server.open()
   if (!server.isUp) throw new Error(t('queues.isDown'))
   /** @type {Map<string, { resolve: () => void, reject: (error: Error) => void }>} */
@@ -36,19 +42,88 @@ export async function connect(clientId, closed) {
         .get(headers['receipt-id'] ?? CONNECT)
         ?.reject(new Error(t('queues.refused', { reason: headers.message }))),
     onWebSocketClose: () => {
+      if (!waiting.has(CONNECT)) closed()
       for (const { reject } of waiting.values()) reject(new Error(t('activemq.closed')))
-      closed()
     },
   })
   client.activate()
-  await answer(CONNECT)
+  await answer(CONNECT).catch((error) => {
+    client.deactivate({ force: true })
+    throw error
+  })
   let receipts = 0
+  /** @type {Ask} */
+  const ask = async (write) => {
+    if (!client.connected) throw new Error(t('activemq.closed'))
+    write(client, String(++receipts))
+    await answer(String(receipts))
+  }
+  return { label: clientId, cut: () => client.forceDisconnect(), ...callsOf(ask) }
+}
+
+/** Sends a TextMessage. @param {Client} client @param {string} destination @param {string} body @param {Record<string, string>} headers */
+const publish = (client, destination, body, headers) =>
+  client.publish({
+    destination,
+    headers: { ...headers, destination },
+    body,
+    // With a length it would be a BytesMessage, and without one a NUL would end the frame.
+    skipContentLengthHeader: !body.includes('\0'),
+  })
+
+/** @param {Client} client @param {import('@stomp/stompjs').IMessage} message @returns {import('../types.js').Received} */
+function receivedOf(client, message) {
+  const { headers } = message
+  const { 'reply-to': replyTo, 'correlation-id': correlationId = '' } = headers
+  const reply = (/** @type {string} */ text) =>
+    client.connected && publish(client, replyTo, text, correlationId ? { 'correlation-id': correlationId } : {})
   return {
-    ask: async (write) => {
-      if (!client.connected) throw new Error(t('activemq.closed'))
-      write(client, String(++receipts))
-      await answer(String(receipts))
+    id: Number(headers['x-tabmq-id'] ?? -1),
+    body: message.binaryBody,
+    routingKey: undefined,
+    redelivered: headers.redelivered === 'true',
+    group: headers.JMSXGroupID ?? null,
+    endsGroup: Number(headers.JMSXGroupSeq) < 0,
+    correlationId,
+    reply: replyTo ? reply : null,
+    settle: (outcome) => client.connected && message[outcome === 'ack' ? 'ack' : 'nack'](),
+  }
+}
+
+/** @param {Ask} ask @returns {Omit<Connection, 'label' | 'cut'>} */
+function callsOf(ask) {
+  /** @type {(from: string, headers: Record<string, string>, received: (message: import('../types.js').Received) => void) => Promise<void>} */
+  const subscribe = (from, headers, received) =>
+    ask((client, receipt) =>
+      client.subscribe(from, (message) => received(receivedOf(client, message)), { ...headers, receipt }),
+    )
+  return {
+    async consume({ from, selector, durable, ack, prefetch }, id, received) {
+      const headers = {
+        id,
+        ack: ack === 'auto' ? 'auto' : 'client-individual',
+        ...(prefetch > 0 && { 'activemq.prefetchSize': String(prefetch) }),
+        ...(selector && { selector }),
+        ...(durable && { 'activemq.subscriptionName': durable.name }),
+      }
+      await subscribe(stompName(from), headers, received)
+      return ''
     },
-    cut: () => client.forceDisconnect(),
+    async listenForReplies(id, received) {
+      await subscribe(REPLIES, { id, ack: 'auto' }, received)
+      return REPLIES
+    },
+    send({ to, text, properties, persistent, group, delayMs, correlationId, replyTo: queue }, replyTo) {
+      replyTo ??= queue && stompName({ kind: 'queue', name: queue })
+      const headers = {
+        persistent: String(persistent),
+        ...properties,
+        ...(group && { JMSXGroupID: group }),
+        ...(delayMs > 0 && { AMQ_SCHEDULED_DELAY: String(delayMs) }),
+        ...(replyTo && { 'reply-to': replyTo }),
+        ...(correlationId && { 'correlation-id': correlationId }),
+      }
+      return ask((client, receipt) => publish(client, stompName(to), text, { ...headers, receipt }))
+    },
   }
 }

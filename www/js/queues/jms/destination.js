@@ -1,10 +1,13 @@
 // A destination of JMS, and the queues of a scene that belong to it.
 import { addTexts } from '../../i18n/index.js'
+import { isPlainName } from '../setup-check.js'
+
+export { isPlainName }
 
 await addTexts('queues-activemq')
 
 /**
- * @typedef {{ kind: 'queue' | 'topic', name: string }} Destination
+ * @typedef {import('../types.js').Destination} Destination
  * @typedef {import('../../views/picture/queues/types.js').Scene} Scene
  */
 
@@ -19,9 +22,6 @@ export const parseStompName = (text) => ({
   kind: text.startsWith('/topic/') ? 'topic' : 'queue',
   name: text.slice('/queue/'.length),
 })
-
-/** False for a name that a client would take for several destinations, a pattern, or a temporary one. @param {string} name */
-export const isPlainName = (name) => name === name.trim() && !/,|:\/\/|(^|\.)[*>](\.|$)/.test(name)
 
 /** The destinations that the page can send to, queues first. @param {Scene} scene @returns {Destination[]} */
 export function destinationsOf({ queues, exchanges }) {

@@ -1,15 +1,15 @@
 // The buttons that Play's cards have for any client of queues.
 import { html } from 'lit'
-import { app } from '../../app.js'
-import { rich, t } from '../../i18n/index.js'
-import { JOURNAL, server } from '../../queues/server.js'
+import { t } from '../../i18n/index.js'
+import { attempt } from '../../kit/toasts.js'
+import { server } from '../../queues/server.js'
 import { lastKnown } from '../last-known.js'
-import { quoted } from './sentence.js'
+import { askProducer } from './client-dialogs.js'
 
 /**
  * @typedef {import('./stage.js').Stage} Stage
  * @typedef {import('../../queues/consumer.js').Consumer} Consumer
- * @typedef {import('../../queues/consumer.js').Outcome} Outcome
+ * @typedef {import('../../queues/types.js').Outcome} Outcome
  * @typedef {import('../picture/queues/types.js').Consumer} Drawn
  * @typedef {[action: string, text: string, run: () => unknown]} Entry
  */
@@ -27,7 +27,13 @@ export const addButton = (play, kind, label, run, isPossible = true) =>
     + ${t('queues.add')}
   </button>`
 
-/** @param {Stage} play @param {import('../picture/queues/types.js').Selection} selection @param {string} name @param {(Entry | false)[]} entries */
+/** Stands where a queue has no consumer. @param {Stage} play @param {() => unknown} run */
+export const readerButton = (play, run) =>
+  html`<button type="button" class="quiet queue-reader" ?disabled=${!server.isUp} @click=${() => play.act(run)}>
+    + ${t('queues.add.consumer')}
+  </button>`
+
+/** @param {Stage} play @param {import('./stage.js').Selection} selection @param {string} name @param {(Entry | false)[]} entries */
 export function menu(play, selection, name, entries) {
   const isOpen = JSON.stringify(play.selection) === JSON.stringify(selection)
   const button = (/** @type {Entry} */ [action, text, run]) =>
@@ -45,61 +51,108 @@ export function menu(play, selection, name, entries) {
     ${isOpen ? html`<div class="play-actions">${entries.map((entry) => (entry ? button(entry) : ''))}</div>` : ''}`
 }
 
-/** Where the server keeps its journal. @param {Stage} play */
-export function journal(play) {
-  const [known] = app.store.sources.partitions(JOURNAL)
-  if (!known) return lastKnown(play.poll.silence)
-  const topic = html`<a href="#/topics/${JOURNAL}">${JOURNAL}</a>`
-  const ids = [...known.isr].sort((a, b) => a - b).join(', ')
-  return html`<small data-journal
-      >${rich(ids ? 'queues.journal' : 'queues.journalOffline', { topic, ids, count: known.isr.length })}</small
-    >
-    ${lastKnown(known.silence)} ${lastKnown(play.poll.silence)}`
+/** Tells the sentence what the user does to a consumer. @param {Stage} play @param {Outcome | 'kill' | 'start'} action @param {string} name */
+export function say(play, action, name) {
+  const drawn = play.drawn.consumers.find((one) => one.label === name && !one.isCaller)
+  if (drawn) play.sentence.did(action, drawn)
 }
 
-/** One button that kills and starts a consumer. @param {Stage} play @param {Consumer} own @param {(action: 'kill' | 'start') => void} say is called before */
-export function killButton(play, own, say) {
-  const action = own.state === 'running' || own.state === 'starting' ? 'kill' : 'start'
+/** @param {Stage} play @param {import('./stage.js').Selection} selection @param {import('../../queues/clients.js').Own} own @param {() => unknown} change */
+function clientMenu(play, selection, own, change) {
+  const { clients, vhost } = play
+  const action = own.state === 'crashed' ? 'start' : 'kill'
   const toggle = () => {
-    say(action)
-    own[action]()
+    if (selection.kind === 'consumer') say(play, action, own.name)
+    return attempt(own.name, () => clients.put(vhost, { ...own.setup, running: action === 'start' }))
   }
+  const remove = () => {
+    play.focusOn(`add-${selection.kind}`)
+    play.sentence.begin(() => t('build.say.removed', { name: own.name }))
+    return clients.remove(own)
+  }
+  return menu(play, selection, own.name, [
+    ['settings', t('queues.settings'), change],
+    [action, t(`broker.${action}`), toggle],
+    ['remove', t('live.do.remove'), remove],
+  ])
+}
+
+/** @param {Stage} play @param {Consumer} own @param {Outcome} outcome */
+function settle(play, own, outcome) {
+  if (!own.held.length) return
+  say(play, outcome, own.name)
+  own.settle(outcome)
+}
+
+/** @param {Stage} play */
+const manualConsumers = ({ clients, vhost }) =>
+  clients.isElsewhere ? [] : clients.consumers(vhost).filter(({ setup }) => setup.ack === 'manual')
+
+/** Acks the message that has waited longest for the user. It is seen only while it has the focus. @param {Stage} play */
+export function nextAckButton(play) {
+  const all = manualConsumers(play)
+  const [own] = all.filter(({ held }) => held.length).sort((a, b) => a.held[0].id - b.held[0].id)
+  if (!all.length) return ''
   return html`<button
     type="button"
-    class="play-${action}"
-    data-do="${action}-${own.name}"
-    aria-label=${t(`queues.consumer.${action}`, { name: own.name })}
-    ?disabled=${!server.isUp}
-    @click=${() => play.act(toggle)}
+    class="small queue-next-ack"
+    data-do="ack"
+    aria-disabled=${!own}
+    @click=${() => own && play.act(() => settle(play, own, 'ack'))}
   >
-    ${t(`broker.${action}`)}
+    ${own ? t('build.ackNext', { name: own.name, text: own.held[0].text }) : t('build.ackNone')}
   </button>`
 }
 
 /**
- * The buttons keep the focus while there is no message, so they are not `disabled`.
- * @param {Stage} play @param {Consumer} own @param {Drawn} drawn @param {string} queue as it is shown @param {Outcome[]} outcomes
+ * The parts of the picture that are the same for both brokers.
+ * @param {Stage} play @param {Outcome[]} outcomes @param {(own: Consumer) => Promise<unknown>} change opens a consumer's dialog
+ * @returns {import('../picture/queues/types.js').Parts}
  */
-export function settleButtons(play, own, drawn, queue, outcomes) {
-  if (!own.settings.isManual) return ''
-  const settle = (/** @type {Outcome} */ outcome) => {
-    if (!own.held.length) return
-    const params = { name: own.name, queue, text: quoted(own.held[0].text) }
-    play.sentence.begin(() => rich(`queues.say.did.${outcome}`, params), drawn.messages.slice(0, 1))
-    own.settle(outcome)
-  }
-  return html`<div class="queue-settle" role="group" aria-label=${t('queues.oldest', { name: own.name })}>
-    ${outcomes.map(
-      (outcome) =>
+export function clientParts(play, outcomes, change) {
+  const { clients, vhost } = play
+  const ownOf = (/** @type {Drawn} */ { label, isCaller }) =>
+    isCaller ? undefined : clients.consumers(vhost).find(({ name }) => name === label)
+  return {
+    journal: () => lastKnown(play.poll.silence),
+    producers: () =>
+      html`<div class="queue-more">
+        <button
+          type="button"
+          class="small quiet"
+          data-do="add-producer"
+          ?disabled=${!server.isUp || !play.composer.message}
+          @click=${() => play.act(() => askProducer(play))}
+        >
+          + ${t('build.add.producer')}
+        </button>
+        <tabmq-presets broker=${play.broker}></tabmq-presets>
+      </div>`,
+    producer({ label, connection: id, everyMs }) {
+      const own = everyMs ? clients.producers(vhost).find(({ name }) => name === label) : undefined
+      return own ? clientMenu(play, { kind: 'producer', id }, own, () => askProducer(play, own.setup)) : ''
+    },
+    consumer(drawn) {
+      const own = ownOf(drawn)
+      return own ? clientMenu(play, { kind: 'consumer', id: drawn.id }, own, () => change(own)) : ''
+    },
+    deliveries(drawn) {
+      const own = ownOf(drawn)
+      if (!own || !manualConsumers(play).includes(own)) return ''
+      // The buttons keep the focus while there is no message, so they are not `disabled`.
+      const button = (/** @type {Outcome} */ outcome) =>
         html`<button
           type="button"
           class="small"
           data-do="${outcome}-${own.name}"
           aria-disabled=${!own.held.length}
-          @click=${() => play.act(() => settle(outcome))}
+          @click=${() => play.act(() => settle(play, own, outcome))}
         >
           ${t(`queues.do.${outcome}`)}
-        </button>`,
-    )}
-  </div>`
+        </button>`
+      return html`<div class="queue-settle" role="group" aria-label=${t('queues.oldest', { name: own.name })}>
+        ${outcomes.map(button)}
+      </div>`
+    },
+  }
 }

@@ -1,122 +1,156 @@
-// The form from which the user publishes.
+// The form from which the user sends a message. It shows only the fields that matter for what is built, and folds the others.
 import { html } from 'lit'
-import { live } from 'lit/directives/live.js'
 import { t } from '../../i18n/index.js'
-import { publish } from '../../queues/clients.js'
-import { SAMPLE_WORDS } from '../../queues/example.js'
-import { exchangeName } from '../picture/queues/cards.js'
-import { exchangesOf, headersOf, shortText } from './dialogs.js'
+import { Form } from '../../kit/field.js'
+import { clipped } from '../../kit/parts.js'
+import { formsOf } from '../../queues/forms.js'
 import { Outbox } from './outbox.js'
 
-/** @typedef {import('../../kit/field.js').Entered} Entered */
+/** @typedef {import('../../queues/types.js').Message} Message */
 
-const SUGGESTIONS_MAX = 3
+const CALLS_SHOWN = 3
+const LABEL_MAX = 24
+
+/** A section with the rarely used fields. Its summary names those that are set. @param {{ folded: unknown, notes: string[] }} fields */
+export function options({ folded, notes }) {
+  const set = notes.filter(Boolean).join(', ')
+  return html`<details class="queue-options" data-more="options">
+    <summary>${t('build.options')}${set ? html` <small>${set}</small>` : ''}</summary>
+    <div>${folded}</div>
+  </details>`
+}
 
 export class Composer {
-  #host
+  #stage
   #outbox
-  /** What the user has chosen; null until then. @type {string | null} */ #exchange = null
-  /** @type {string | null} */ #key = null
-  #headers = ''
+  #form
+  /** The JSON of the message from which the form has its values. */ #source = ''
+  /** The message as the user has typed it last, which is taken as it is. @type {Message | null} */ #typed = null
 
-  /** @param {import('./stage.js').Stage} host */
-  constructor(host) {
-    this.#host = host
-    this.#outbox = new Outbox(host)
+  /** @param {import('./stage.js').Stage} stage */
+  constructor(stage) {
+    this.#stage = stage
+    this.#outbox = new Outbox(stage)
+    this.#form = new Form({ requestUpdate: () => this.#edited() }, {}, stage.fields.rules)
   }
 
-  /** The chosen exchange; else the first that has bindings and takes no dead letters; else the default one. */
-  get exchange() {
-    const { scene } = this.#host
-    const names = exchangesOf(scene)
-    if (this.#exchange === '' || names.includes(this.#exchange ?? '')) return String(this.#exchange)
-    const sources = new Set(scene.bindings.map(({ source }) => source))
-    for (const queue of scene.queues) sources.delete(queue.dead_letter_exchange ?? '')
-    return names.find((name) => sources.has(name)) ?? ''
+  get #saved() {
+    return formsOf(this.#stage.broker).of(this.#stage.vhost)
   }
 
-  /** @param {string | null} exchange @param {string | null} [key] */
-  choose(exchange, key = null) {
-    ;[this.#exchange, this.#key, this.#outbox.error] = [exchange, key, () => '']
-    this.#host.requestUpdate()
+  /** What Send would send while the field is empty. Null if there is nowhere to send it. @returns {Message | null} */
+  get message() {
+    const { fields, offered } = this.#stage
+    const { composer, samples } = this.#saved
+    const fitted = fields.fitted(offered, composer)
+    if (!fitted) return null
+    // A key that the user has emptied stays empty.
+    const isAsTyped =
+      composer &&
+      composer === this.#typed &&
+      'key' in fitted &&
+      'key' in composer &&
+      fitted.exchange === composer.exchange
+    const message = isAsTyped ? { ...fitted, key: composer.key } : fitted
+    const sample = composer?.text ? null : samples.find((one) => fields.routeOf(one) === fields.routeOf(message))
+    return { ...message, text: sample?.text || message.text }
   }
 
-  /** Keys that have a route. @param {string} exchange @param {string | undefined} type */
-  #suggestions(exchange, type) {
-    const { queues, bindings } = this.#host.scene
-    const filled = (/** @type {string} */ key) => key.replace(/(?<=^|\.)[*#](?=\.|$)/g, SAMPLE_WORDS.get(key) ?? 'x')
-    const keys = exchange
-      ? bindings.flatMap(({ source, routing_key: key }) =>
-          source !== exchange ? [] : type === 'topic' ? filled(key) : key,
-        )
-      : queues.map(({ name }) => name)
-    // The key for a binding of wildcards alone says nothing, so it comes last.
-    const isVague = (/** @type {string} */ key) => Number(type === 'topic' && /^x(\.x)*$/.test(key))
-    return [...new Set(keys)]
-      .filter(Boolean)
-      .sort((a, b) => isVague(a) - isVague(b))
-      .slice(0, SUGGESTIONS_MAX)
+  /** Null lets Play choose. @param {Message | null} message */
+  choose(message) {
+    formsOf(this.#stage.broker).set(this.#stage.vhost, { composer: message })
+    this.reset()
   }
 
-  /** @param {Event} event @param {string} exchange @param {string} key @param {string} headers */
-  #submit(event, exchange, key, headers) {
-    const { vhost } = this.#host
-    const send = (/** @type {string} */ text) => publish(vhost, { exchange, key, text, headers: headersOf(headers) })
-    return this.#outbox.submit(event, () => shortText(key, {}), send)
+  /** Drops what was typed and is not valid. */
+  reset() {
+    ;[this.#source, this.#typed, this.#outbox.error] = ['', null, () => '']
+    this.#stage.requestUpdate()
   }
 
-  view() {
-    const { exchange } = this
-    const { scene } = this.#host
-    const type = scene.exchanges.find(({ name }) => name === exchange)?.type
-    const suggestions = this.#suggestions(exchange, type)
-    const key = this.#key ?? suggestions[0] ?? ''
-    const headers = type === 'headers' ? this.#headers : ''
+  /** The message with another address. @param {Partial<Message>} address */
+  sendTo(address) {
+    const before = this.message
+    if (before) this.choose(/** @type {Message} */ ({ ...before, text: '', ...address }))
+  }
+
+  #edited() {
+    const { fields, broker, vhost, sender } = this.#stage
+    const { values } = this.#form
+    this.#stage.requestUpdate()
+    const before = this.#source && /** @type {Message} */ (JSON.parse(this.#source))
+    if (!before || Object.entries(fields.rules).some(([name, rule]) => rule(values[name], values))) return
+    const typed = fields.messageOf(values, before.text)
+    if (JSON.stringify(fields.valuesOf(typed)) === JSON.stringify(fields.valuesOf(before))) return
+    if (fields.routeOf(typed) !== fields.routeOf(before)) typed.text = ''
+    if (before.awaitsReply && !typed.awaitsReply && sender.awaitsReplies && !sender.unconfirmed) sender.end('crashed')
+    if ('key' in typed && 'key' in before && typed.exchange !== before.exchange)
+      return this.choose({ ...typed, key: '' })
+    formsOf(broker).set(vhost, { composer: (this.#typed = typed) })
+    this.#source = JSON.stringify(this.message)
+  }
+
+  /** @param {Event} event */
+  #submit(event) {
+    const { fields, sender } = this.#stage
+    const message = this.message
+    if (!message) return event.preventDefault()
+    return this.#form.submit(event, (values) => {
+      this.#outbox.send(sender, (text) => fields.messageOf(values, text || message.text))
+    })
+  }
+
+  /** @param {Message} message */
+  #suggestions(message) {
+    const { fields, offered } = this.#stage
+    const samples = this.#saved.samples.map((one) => ({ label: clipped(one.text, LABEL_MAX) || '␣', message: one }))
+    const all = samples.length ? samples : fields.suggestions(offered, message)
+    if (!all.length) return ''
+    const isChosen = (/** @type {Message} */ one) =>
+      fields.routeOf(one) === fields.routeOf(message) && (!one.text || one.text === message.text)
+    return html`<div
+      class="queue-keys"
+      role="group"
+      aria-label=${t(samples.length ? 'activemq.samples' : 'queues.suggestions')}
+    >
+      ${all.map(({ label, message }) => html`<button type="button" aria-pressed=${isChosen(message)} @click=${() => this.choose(message)}>${label}</button>`)}
+    </div>`
+  }
+
+  /** The last requests, each with the reply that has its correlation id. */
+  #calls() {
+    const calls = this.#stage.sender.calls.slice(-CALLS_SHOWN)
+    if (!calls.length) return ''
+    const item = (/** @type {import('../../queues/producer.js').Call} */ { sent, correlationId, isGivenUp }) =>
+      html`<li>
+        <code title=${t('build.correlationId')}>#${correlationId}</code>
+        <bdi>${clipped(sent.text, LABEL_MAX * 2)}</bdi> →
+        ${sent.reply ? html`<b><bdi>${sent.reply.text}</bdi></b>` : html`<i>${t(isGivenUp ? 'build.noReply' : 'build.waitsForReply')}</i>`}
+      </li>`
+    return html`<ol class="queue-calls" aria-label=${t('build.calls')}>
+      ${calls.map(item)}
+    </ol>`
+  }
+
+  /** @param {unknown} afterSend comes right after Send in the order of the Tab key */
+  view(afterSend) {
+    const { fields, offered, broker, vhost } = this.#stage
+    const { message } = this
+    const form = this.#form
+    formsOf(broker).current.set(vhost, message)
+    if (message && JSON.stringify(message) !== this.#source)
+      [form.values, form.errors, this.#source] = [fields.valuesOf(message), {}, JSON.stringify(message)]
+    const parts = message && fields.fields(form, offered)
     return html`<form
       class="play-form queue-form"
       autocomplete="off"
-      @submit=${(/** @type {Event} */ event) => this.#submit(event, exchange, key, headers)}
+      novalidate
+      @submit=${(/** @type {Event} */ event) => this.#submit(event)}
     >
-      <label
-        >${t('play.message')}
-        <input name="message" dir="auto" enterkeyhint="send" placeholder=${key.split('.').at(-1) || t('queues.hello')}
-      /></label>
-      <label class="queue-address"
-        >${t('queues.exchange')}
-        <select name="exchange" @change=${(/** @type {Entered} */ { target }) => this.choose(target.value)}>
-          ${[...exchangesOf(scene), ''].map((name) => html`<option value=${name} .selected=${live(name === exchange)}>${exchangeName(name)}</option>`)}
-        </select></label
-      >
-      <label class="queue-address"
-        >${t('queues.routingKey')}
-        <input
-          name="key"
-          class="mono"
-          dir="auto"
-          spellcheck="false"
-          autocapitalize="off"
-          .value=${live(key)}
-          @input=${(/** @type {Entered} */ { target }) => this.choose(exchange, target.value)}
-      /></label>
-      ${
-        type === 'headers'
-          ? html`<label class="queue-address"
-              >${t('queues.headers')}
-              <input
-                name="headers"
-                class="mono"
-                .value=${headers}
-                @input=${(/** @type {Entered} */ { target }) => {
-                  this.#headers = target.value
-                  this.#host.requestUpdate()
-                }}
-            /></label>`
-          : ''
-      }
-      <div class="queue-keys whole" role="group" aria-label=${t('queues.suggestions')}>
-        ${suggestions.map((one) => html`<button type="button" aria-pressed=${one === key} @click=${() => this.choose(exchange, one)}>${one}</button>`)}
-      </div>
-      <button class="primary">${t('play.send')}</button>
+      <label for="${form.id}-message">${t('play.message')}</label>
+      <input id="${form.id}-message" name="message" dir="auto" enterkeyhint="send" placeholder=${message?.text ?? ''} />
+      <button class="primary" ?disabled=${!message}>${t('play.send')}</button>
+      ${afterSend} ${parts ? html`${parts.shown}${this.#suggestions(message)}${options(parts)}` : ''} ${this.#calls()}
       <p class="note bad whole" role="alert" data-note="send">${this.#outbox.error()}</p>
     </form>`
   }

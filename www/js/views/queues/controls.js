@@ -1,106 +1,102 @@
-// The buttons on the cards of Play's picture of queues.
+// The buttons on the cards of Play's picture for RabbitMQ, and what a drag between them does.
 import { html } from 'lit'
-import { rich, t } from '../../i18n/index.js'
+import { t } from '../../i18n/index.js'
 import { navigate } from '../../kit/router.js'
-import { toast } from '../../kit/toasts.js'
-import { AmqpConsumer, amqpConsumers } from '../../queues/clients.js'
-import { freeName } from '../../queues/consumer.js'
+import { attempt } from '../../kit/toasts.js'
+import { server } from '../../queues/server.js'
 import { exchangeName } from '../picture/queues/cards.js'
-import { CONSUMERS_MAX } from '../picture/queues/picture.js'
-import { addButton, journal, killButton, menu, settleButtons } from './buttons.js'
+import { addButton, clientParts, menu, readerButton } from './buttons.js'
 import { hrefOf, serverButton } from './common.js'
-import { addBinding, addExchange, addQueue, askConsumer, purge, remove } from './dialogs.js'
-import { quoted } from './sentence.js'
+import { addConsumer, changeConsumer } from './consumer-dialog.js'
+import { addBinding, addExchange, addQueue, bind, bindingOf, exchangesOf, purge, remove } from './dialogs.js'
+import { handle } from './drag.js'
+import { temporaryOwner } from './own-clients.js'
 
 /**
  * @typedef {import('./play.js').QueuePlay} Play
- * @typedef {import('../picture/queues/types.js').Consumer} Drawn
+ * @typedef {import('../picture/queues/types.js').Scene} Scene
  * @typedef {import('./buttons.js').Entry} Entry
+ * @typedef {import('./dialogs.js').Target} Target
+ * @typedef {import('./drag.js').End} End
  */
 
-/** @param {Drawn} drawn */
-const ownOf = ({ tag }) => amqpConsumers().find((one) => one.tag === tag)
+/** Where a binding can lead. Another connection's exclusive queue is locked. @param {Scene} scene @returns {Target[]} */
+function targetsOf(scene) {
+  const queues = scene.queues.flatMap(({ name, exclusive }) => {
+    const owner = exclusive ? temporaryOwner(scene, name) : undefined
+    return exclusive && !owner ? [] : { kind: /** @type {const} */ ('queue'), name, owner }
+  })
+  return [...queues, ...exchangesOf(scene).map((name) => /** @type {const} */ ({ kind: 'exchange', name }))]
+}
 
-/** @param {Play} play @returns {import('../picture/queues/types.js').Parts} */
-export function partsOf(play) {
+/** @param {Play} play @param {Parameters<typeof addBinding>[3]} chosen */
+const askBinding = (play, chosen) => play.ask((scene) => addBinding(play.vhost, scene, targetsOf(scene), chosen))
+
+/** @param {Play} play @param {Scene} scene @param {End} from @param {End} to @returns {import('./drag.js').Drop | null} */
+export function dropOf(play, scene, from, to) {
+  const queue = scene.queues.find(({ name }) => name === (from.kind === 'queue' ? from : to).name)
+  if (to.kind === 'consumers') {
+    if (from.kind === 'queue' ? queue?.exclusive : !from.name) return null
+    const label = t(from.kind === 'queue' ? 'queues.add.consumer' : 'build.add.subscriber')
+    return { label, run: () => addConsumer(play, { [from.kind]: from.name }) }
+  }
+  // A drag from a queue to an exchange means the same binding.
+  const [source, end] = from.kind === 'queue' ? [to, from] : [from, to]
+  if (source.kind !== 'exchange' || !source.name || !end.name) return null
+  if (end.kind === 'exchange' && end.name === source.name) return null
+  const owner = end.kind === 'queue' && queue?.exclusive ? temporaryOwner(scene, end.name) : undefined
+  if (end.kind === 'queue' && queue?.exclusive && !owner) return null
+  const target = { kind: /** @type {Target['kind']} */ (end.kind), name: end.name, owner }
+  const label = t('build.drop', { source: source.name, destination: owner ?? end.name })
+  // A fanout exchange needs no key, so there is nothing to ask.
+  const isFanout = scene.exchanges.some(({ name, type }) => name === source.name && type === 'fanout')
+  const bindNow = () => attempt(label, () => bind(play.vhost, bindingOf(scene, source.name, ''), target))
+  return { label, run: isFanout ? bindNow : () => askBinding(play, { source: source.name, to: target }) }
+}
+
+/** @param {Play} play @param {Scene} scene @returns {import('../picture/queues/types.js').Parts} */
+export function partsOf(play, scene) {
   const { vhost, composer } = play
-  /** @type {import('../picture/queues/types.js').Scene} */
-  const scene = play.scene
-  const inspect = (/** @type {string} */ kind, /** @type {string} */ name) =>
-    /** @type {Entry} */ (['inspect', t('nav.inspect'), () => navigate(hrefOf(kind, vhost, name))])
-  /** @type {(kind: string, run: () => unknown, isPossible?: boolean) => unknown} */
-  const adds = (kind, run, isPossible) => addButton(play, kind, t(`queues.add.${kind}`), run, isPossible)
-  const queueNames = scene.queues.map(({ name }) => name)
+  /** @type {(kind: string, name: string) => Entry} */
+  const inspect = (kind, name) => ['inspect', t('nav.inspect'), () => navigate(hrefOf(kind, vhost, name))]
+  /** @type {(kind: 'queue' | 'exchange', name: string, type?: string) => Entry} */
+  const deletes = (kind, name, type) => [
+    'delete',
+    t('topics.delete'),
+    async () => (await remove(vhost, kind, name, type)) && play.focusOn(`add-${kind}`),
+  ]
+  /** @type {(kind: string, run: () => unknown) => unknown} */
+  const adds = (kind, run) => addButton(play, kind, t(`queues.add.${kind}`), run)
   return {
-    server: () => html`${play.vhostChooser()} ${serverButton()}`,
-    journal: () => journal(play),
-    exchanges: () => adds('exchange', () => addExchange(vhost, scene)),
-    queues: () => adds('queue', () => addQueue(vhost, scene, composer.exchange)),
-    consumers: () => adds('consumer', () => addConsumer(play, queueNames), queueNames.length > 0),
-    exchange: ({ name }) =>
-      menu(play, { kind: 'exchange', name }, exchangeName(name), [
-        ['send', t('queues.sendHere'), () => composer.choose(name)],
-        name !== '' && ['bind', `${t('queues.bind')}…`, () => addBinding(vhost, scene, 'exchange', name, '')],
+    ...clientParts(play, ['ack', 'requeue', 'reject'], (own) => changeConsumer(play, own)),
+    server: () => html`${play.vhostControls()} ${serverButton()}`,
+    exchanges: () => adds('exchange', () => play.ask((scene) => addExchange(vhost, scene))),
+    queues: () => adds('queue', () => play.ask((scene) => addQueue(vhost, scene, play.exchange))),
+    consumers: () => adds('consumer', () => addConsumer(play)),
+    reader: ({ name, exclusive }) => (exclusive ? '' : readerButton(play, () => addConsumer(play, { queue: name }))),
+    exchange({ name }) {
+      const binds = () => askBinding(play, { source: name })
+      return html`${menu(play, { kind: 'exchange', name }, exchangeName(name), [
+        ['send', t('queues.sendHere'), () => composer.sendTo({ exchange: name, key: '' })],
+        name !== '' && ['bind', `${t('queues.bind')}…`, binds],
+        name !== '' && ['consume', t('build.add.subscriber'), () => addConsumer(play, { exchange: name })],
         inspect('exchange', name),
-        !/^(amq\.|$)/.test(name) && ['delete', t('topics.delete'), () => remove(vhost, 'exchange', name)],
-      ]),
-    queue: ({ name, type }) =>
-      menu(play, { kind: 'queue', name }, name, [
-        ['consume', t('queues.add.consumer'), () => addConsumer(play, [name])],
-        ['bind', `${t('queues.bind')}…`, () => addBinding(vhost, scene, 'queue', name, composer.exchange)],
+        !/^(amq\.|$)/.test(name) && deletes('exchange', name),
+      ])}
+      ${name && server.isUp ? handle(play, t('build.handle.exchange', { name }), binds) : ''}`
+    },
+    queue({ name, type, exclusive }) {
+      const consume = () => addConsumer(play, { queue: name })
+      const isBindable = !exclusive || temporaryOwner(scene, name) !== undefined
+      const binds = () => askBinding(play, { source: play.exchange, to: { kind: 'queue', name } })
+      return html`${menu(play, { kind: 'queue', name }, name, [
+        !exclusive && ['consume', t('queues.add.consumer'), consume],
+        isBindable && ['bind', `${t('queues.bind')}…`, binds],
         inspect('queue', name),
-        type !== 'stream' && ['purge', t('queues.purge'), () => purge(vhost, name)],
-        ['delete', t('topics.delete'), () => remove(vhost, 'queue', name, type)],
-      ]),
-    consumer: (drawn) => consumerButtons(play, drawn),
-    deliveries: (drawn) => {
-      const own = ownOf(drawn)
-      return own ? settleButtons(play, own, drawn, own.queue, ['ack', 'requeue', 'reject']) : ''
+        !exclusive && type !== 'stream' && ['purge', t('queues.purge'), () => purge(vhost, name)],
+        !exclusive && deletes('queue', name, type),
+      ])}
+      ${exclusive || !server.isUp ? '' : handle(play, t('build.handle.queue', { name }), consume)}`
     },
   }
-}
-
-/** @param {Play} play @param {string[]} queues */
-async function addConsumer(play, queues) {
-  const chosen = await askConsumer(
-    () => t('queues.add.consumer'),
-    () => t('broker.start'),
-    queues,
-    { prefetch: 1, isManual: true },
-  )
-  if (!chosen) return
-  const { queue, ...settings } = chosen
-  if (play.drawn.consumers.filter((one) => one.queue === queue).length >= CONSUMERS_MAX)
-    return toast(t('queues.consumersMax', { count: CONSUMERS_MAX }), 'bad')
-  const { name } = new AmqpConsumer(play.vhost, queue, freeName('worker'), settings)
-  play.sentence.begin(() => t('queues.say.consumes', { name, queue, count: settings.prefetch }))
-}
-
-/** @param {Play} play @param {Drawn} drawn */
-function consumerButtons(play, drawn) {
-  const own = ownOf(drawn)
-  if (!own) return ''
-  const { name, queue } = own
-  const say = (/** @type {string} */ action) => {
-    const key =
-      action === 'start' ? 'queues.say.consumes' : own.held.length ? 'queues.say.killed' : 'queues.say.killedIdle'
-    const params = { name, queue, count: own.settings.prefetch, text: own.held[0] && quoted(own.held[0].text) }
-    play.sentence.begin(() => rich(key, params), drawn.messages.slice(0, 1))
-  }
-  const change = async () => {
-    const settings = await askConsumer(
-      () => name,
-      () => t('queues.apply'),
-      [queue],
-      own.settings,
-    )
-    if (!settings) return
-    own.change(settings)
-    play.sentence.begin(() => t('queues.say.consumes', { name, queue, count: settings.prefetch }))
-  }
-  return html`${killButton(play, own, say)}
-  ${menu(play, { kind: 'consumer', id: drawn.id }, name, [
-    ['settings', t('queues.settings'), change],
-    ['remove', t('live.do.remove'), () => own.remove()],
-  ])}`
 }

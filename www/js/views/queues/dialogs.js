@@ -5,7 +5,10 @@ import { confirm } from '../../kit/dialog.js'
 import { field, needed, wholeNumber } from '../../kit/field.js'
 import { openForm } from '../../kit/form-dialog.js'
 import { attempt } from '../../kit/toasts.js'
+import { clientsOf } from '../../queues/clients.js'
+import { headersFault, parseHeaders } from '../../queues/headers.js'
 import { path, server } from '../../queues/server.js'
+import { LIMITS, byteLength } from '../../queues/setup-check.js'
 import { keyText } from '../picture/queues/cards.js'
 
 /**
@@ -14,15 +17,13 @@ import { keyText } from '../picture/queues/cards.js'
  * @typedef {import('../../kit/field.js').Rule} Rule
  * @typedef {import('../../kit/field.js').Form} Form
  * @typedef {'queue' | 'exchange'} Kind
+ * @typedef {{ kind: Kind, name: string, owner?: string | undefined }} Target where a binding leads. owner: the page's
+ *   consumer whose temporary queue it is
  */
-
-/** AMQP's limit of names and keys. */
-const NAME_BYTES_MAX = 255
-export const PREFETCH_MAX = 100
 
 /** @type {Rule} */
 export const shortText = (text) =>
-  new TextEncoder().encode(text).length > NAME_BYTES_MAX ? t('queues.long', { max: NAME_BYTES_MAX }) : ''
+  byteLength(text) > LIMITS.nameBytes ? t('queues.long', { max: LIMITS.nameBytes }) : ''
 
 /** @param {{ name: string }[]} taken @returns {Rule} */
 const newName = (taken) => (text, values) =>
@@ -34,21 +35,26 @@ const newName = (taken) => (text, values) =>
 /** @param {number} min @returns {Rule} */
 export const optionalNumber = (min) => (text, values) => text && wholeNumber(min, 2 ** 31 - 1)(text, values)
 
-/** `a=1, b=2` as a table. @param {string} text @returns {Record<string, string>} */
-export const headersOf = (text) =>
-  Object.fromEntries(
-    text.split(',').flatMap((pair) => {
-      const [name, ...value] = pair.split('=')
-      return name.trim() ? [[name.trim(), value.join('=').trim()]] : []
-    }),
-  )
-
 /** The exchanges that can be bound, the user's first. @param {Scene} scene */
 export const exchangesOf = ({ exchanges }) =>
   exchanges
     .map(({ name }) => name)
     .filter(Boolean)
     .sort((a, b) => Number(a.startsWith('amq.')) - Number(b.startsWith('amq.')))
+
+/** @param {string[]} vhosts */
+export const addVhost = (vhosts) =>
+  openForm({
+    title: () => t('build.newVhost'),
+    action: () => t('play.create'),
+    values: { name: '' },
+    rules: {
+      name: (text, values) =>
+        needed()(text, values) || shortText(text, values) || (vhosts.includes(text) ? t('queues.taken') : ''),
+    },
+    fields: (form) => field(form, 'name', { label: t('queues.name'), hint: t('build.vhostHint') }),
+    work: ({ name }) => server.api('PUT', path`vhosts/${name}`, {}).then(() => name),
+  }).closed
 
 /** @param {string} vhost @param {Scene} scene */
 export const addExchange = (vhost, scene) =>
@@ -64,30 +70,72 @@ export const addExchange = (vhost, scene) =>
       server.api('PUT', path`exchanges/${vhost}/${name}`, { type, durable: true }).then(() => name),
   }).closed
 
-/** The fields of a binding, as the type of its source needs them. @param {Form} form @param {Scene} scene @param {boolean} [isOptional] */
-function bindingFields(form, scene, isOptional) {
-  const type = scene.exchanges.find(({ name }) => name && name === form.values.source)?.type
+/** @param {Scene} scene @param {string} exchange */
+const typeOf = (scene, exchange) => scene.exchanges.find(({ name }) => name && name === exchange)?.type
+
+/**
+ * The fields `source` and `key` of a binding, as the type of its source needs them.
+ * @param {Form} form @param {Scene} scene @param {{ isOptional?: boolean, keyLabel?: string }} [look]
+ */
+export function bindingFields(form, scene, { isOptional = false, keyLabel = t('queues.bindingKey') } = {}) {
+  const type = typeOf(scene, form.values.source)
   const hint = type && /^(direct|topic|fanout|headers)$/.test(type) ? t(`queues.routes.${type}`) : ''
   const options = [...(isOptional ? [{ value: '', label: t('queues.none') }] : []), ...exchangesOf(scene)]
+  const key =
+    type === 'headers' ? { label: t('queues.headers'), placeholder: 'size=big, version=2' } : { label: keyLabel }
   return html`<div class="row">
       ${field(form, 'source', { label: t('queues.bindTo'), type: 'select', options })}
-      ${!type || type === 'fanout' ? '' : field(form, 'key', { label: t(type === 'headers' ? 'queues.headers' : 'queues.bindingKey'), mono: true })}
+      ${!type || type === 'fanout' ? '' : field(form, 'key', { ...key, mono: true })}
     </div>
-    ${hint ? html`<p class="hint">${hint}</p>` : ''}`
+    ${hint ? html`<p class="hint">${hint} ${type === 'headers' ? t('build.typesHint') : ''}</p>` : ''}`
 }
 
-/** @param {string} vhost @param {Scene} scene @param {Kind} kind @param {string} name @param {Record<string, string>} values */
-async function bind(vhost, scene, kind, name, { source, key }) {
-  const type = scene.exchanges.find((one) => one.name === source)?.type
-  const binding = type === 'headers' ? { arguments: headersOf(key) } : { routing_key: type === 'fanout' ? '' : key }
-  await server.api('POST', path`bindings/${vhost}/e/${source}/${kind[0]}/${name}`, { routing_key: '', ...binding })
+/** For the field `key`. @param {Scene} scene @returns {Rule} */
+export const bindingRule = (scene) => (text, values) => {
+  const type = typeOf(scene, values.source)
+  return !type || type === 'fanout' ? '' : type === 'headers' ? headersFault(text) : shortText(text, values)
+}
+
+/** @param {Scene} scene @param {string} exchange @param {string} key as it was typed @returns {import('../../queues/types.js').TemporaryBinding} */
+export function bindingOf(scene, exchange, key) {
+  const type = typeOf(scene, exchange)
+  return {
+    exchange,
+    key: type === 'headers' || type === 'fanout' ? '' : key,
+    arguments: type === 'headers' ? parseHeaders(key) : {},
+  }
+}
+
+/** Only its own connection can bind a temporary queue, and it does so at each start. @param {string} vhost @param {string} owner @param {(all: import('../../queues/types.js').TemporaryBinding[]) => import('../../queues/types.js').TemporaryBinding[]} change */
+async function changeTemporary(vhost, owner, change) {
+  const clients = clientsOf('rabbitmq')
+  const setup = clients.find(vhost, owner)?.setup
+  if (!setup || !('bindings' in setup)) return
+  const bindings = change(setup.bindings)
+  if (bindings.length > LIMITS.temporaryBindings)
+    throw new Error(t('build.manyBindings', { max: LIMITS.temporaryBindings }))
+  await clients.put(vhost, { ...setup, bindings })
+}
+
+/** @param {Record<string, unknown>} table */
+const sorted = (table) => JSON.stringify(Object.entries(table).sort())
+
+/** @param {import('../../queues/types.js').TemporaryBinding[]} all @param {{ exchange: string, key: string, arguments: Record<string, unknown> }} binding */
+const without = (all, { exchange, key, arguments: given }) =>
+  all.filter((one) => one.exchange !== exchange || one.key !== key || sorted(one.arguments) !== sorted(given))
+
+/** @param {string} vhost @param {import('../../queues/types.js').TemporaryBinding} binding @param {Target} to */
+export async function bind(vhost, binding, { kind, name, owner }) {
+  if (owner) return changeTemporary(vhost, owner, (all) => [...without(all, binding), binding])
+  const given = { routing_key: binding.key, arguments: binding.arguments }
+  await server.api('POST', path`bindings/${vhost}/e/${binding.exchange}/${kind[0]}/${name}`, given)
 }
 
 /** @param {string} vhost @param {Scene} scene @param {string} source the exchange that is offered first */
 export function addQueue(vhost, scene, source) {
   const exchanges = () => [{ value: '', label: t('queues.none') }, ...exchangesOf(scene)]
   /** @param {Record<string, string>} values */
-  async function work({ name, type, deadLetters, ttl, length, ...binding }) {
+  async function work({ name, type, deadLetters, ttl, length, source, key }) {
     const given = {
       'x-queue-type': type,
       ...(deadLetters && { 'x-dead-letter-exchange': deadLetters }),
@@ -95,20 +143,20 @@ export function addQueue(vhost, scene, source) {
       ...(length && { 'x-max-length': Number(length) }),
     }
     await server.api('PUT', path`queues/${vhost}/${name}`, { durable: true, arguments: given })
-    if (binding.source) await bind(vhost, scene, 'queue', name, binding)
+    if (source) await bind(vhost, bindingOf(scene, source, key), { kind: 'queue', name })
     return name
   }
   return openForm({
     title: () => t('queues.newQueue'),
     action: () => t('play.create'),
     values: { name: '', source, key: '', type: 'classic', deadLetters: '', ttl: '', length: '' },
-    rules: { name: newName(scene.queues), key: shortText, ttl: optionalNumber(0), length: optionalNumber(0) },
+    rules: { name: newName(scene.queues), key: bindingRule(scene), ttl: optionalNumber(0), length: optionalNumber(0) },
     fields: (form) =>
-      html`${field(form, 'name', { label: t('queues.name') })} ${bindingFields(form, scene, true)}
-        <details>
+      html`${field(form, 'name', { label: t('queues.name') })} ${bindingFields(form, scene, { isOptional: true })}
+        <details data-more="arguments">
           <summary>${t('queues.arguments')}</summary>
           <div class="row">
-            ${field(form, 'type', { label: t('queues.type'), type: 'select', options: ['classic', 'quorum'] })}
+            ${field(form, 'type', { label: t('queues.type'), type: 'select', options: ['classic', 'quorum', 'stream'] })}
             ${field(form, 'deadLetters', { label: t('queues.deadLetterExchange'), type: 'select', options: exchanges() })}
             ${field(form, 'ttl', { label: t('queues.ttl'), type: 'number', width: 10 })}
             ${field(form, 'length', { label: t('queues.maxLength'), type: 'number', width: 10 })}
@@ -118,29 +166,55 @@ export function addQueue(vhost, scene, source) {
   }).closed
 }
 
-/** @param {string} vhost @param {Scene} scene @param {Kind} kind @param {string} name of the destination @param {string} source */
-export const addBinding = (vhost, scene, kind, name, source) =>
-  openForm({
-    title: () => t('queues.bindTitle', { name }),
+/**
+ * Resolves with the name of the binding's source.
+ * @param {string} vhost @param {Scene} scene @param {Target[]} targets @param {{ source?: string, to?: Omit<Target, 'owner'> }} chosen
+ */
+export function addBinding(vhost, scene, targets, { source, to }) {
+  const valueOf = (/** @type {Target} */ { kind, name }) => `${kind}:${name}`
+  const options = targets.map((one) => ({
+    value: valueOf(one),
+    label: one.owner
+      ? t('build.target.temporary', { name: one.owner })
+      : t(`build.target.${one.kind}`, { name: one.name }),
+  }))
+  const first = to ?? targets.find(({ kind, name }) => kind === 'queue' || name !== source) ?? targets[0]
+  return openForm({
+    title: () => t('build.newBinding'),
     action: () => t('queues.bind'),
-    values: { source: source || exchangesOf(scene)[0], key: '' },
-    rules: { key: shortText },
-    fields: (form) => bindingFields(form, scene),
-    work: (values) => bind(vhost, scene, kind, name, values).then(() => true),
+    values: { source: source || exchangesOf(scene)[0], key: '', destination: valueOf(first) },
+    rules: { key: bindingRule(scene) },
+    fields: (form) =>
+      html`${field(form, 'destination', { label: t('build.bindWhat'), type: 'select', options })}
+      ${bindingFields(form, scene)}`,
+    async work({ source, key, destination }) {
+      await bind(vhost, bindingOf(scene, source, key), targets.find((one) => valueOf(one) === destination) ?? first)
+      return source
+    },
   }).closed
+}
 
-/** @param {string} vhost @param {Binding} binding */
-export async function unbind(vhost, binding) {
+/** @param {string} vhost @param {Binding} binding @param {string} [owner] as in `Target` */
+export async function unbind(vhost, binding, owner) {
   const { source, destination, destination_type, routing_key } = binding
-  const [title, key] = [t('queues.unbindTitle', { source, destination }), keyText(binding) || t('queues.noKey')]
+  owner ??= clientsOf('rabbitmq')
+    .consumers(vhost)
+    .find((one) => one.temporaryQueue === destination)?.name
+  const [title, key] = [
+    t('queues.unbindTitle', { source, destination: owner ?? destination }),
+    keyText(binding) || t('queues.noKey'),
+  ]
   if (!(await confirm({ title, text: t('queues.unbindText', { key }), action: t('queues.unbind'), danger: true })))
     return false
   const between = path`bindings/${vhost}/e/${source}/${destination_type[0]}/${destination}`
   return attempt(t('queues.unbind'), async () => {
+    if (owner)
+      return changeTemporary(vhost, owner, (all) => without(all, { ...binding, exchange: source, key: routing_key }))
     /** @type {(Binding & { properties_key: string })[]} */
     const all = await server.api('GET', between)
-    const sorted = (/** @type {Binding} */ one) => JSON.stringify(Object.entries(one.arguments).sort())
-    const found = all.find((one) => one.routing_key === routing_key && sorted(one) === sorted(binding))
+    const found = all.find(
+      (one) => one.routing_key === routing_key && sorted(one.arguments) === sorted(binding.arguments),
+    )
     if (found) await server.api('DELETE', `${between}/${encodeURIComponent(found.properties_key)}`)
   })
 }
@@ -154,7 +228,20 @@ export async function remove(vhost, kind, name, type) {
     action,
     danger: true,
   })
-  return isSure && attempt(action, () => server.api('DELETE', path`${kind}s/${vhost}/${name}`))
+  return isSure && attempt(action, () => deleteWithClients(vhost, path`${kind}s/${vhost}/${name}`))
+}
+
+/** @param {string} vhost */
+export async function removeVhost(vhost) {
+  const [title, action] = [t('queues.deleteTitle', { name: vhost }), t('topics.delete')]
+  const isSure = await confirm({ title, text: t('queues.deleteText.vhost'), action, danger: true })
+  return isSure && attempt(action, () => deleteWithClients(vhost, path`vhosts/${vhost}`))
+}
+
+/** @param {string} vhost @param {string} address in the management API */
+async function deleteWithClients(vhost, address) {
+  await server.api('DELETE', address)
+  await clientsOf('rabbitmq').prune(vhost)
 }
 
 /** @param {string} vhost @param {string} name @param {string} [shown] its name for the user */
@@ -163,32 +250,3 @@ export async function purge(vhost, name, shown = name) {
   const isSure = await confirm({ title, text: t('queues.purgeText'), action, danger: true })
   return isSure && attempt(action, () => server.api('DELETE', path`queues/${vhost}/${name}/contents`))
 }
-
-/** A consumer's fields `acks` and `prefetch`. @param {Form} form @param {string} manual what can be done by hand */
-export const settingsFields = (form, manual) =>
-  html`${field(form, 'acks', {
-    label: t('queues.acks'),
-    type: 'select',
-    options: [
-      { value: 'auto', label: t('queues.acks.auto') },
-      { value: 'manual', label: manual },
-    ],
-  })}
-  ${field(form, 'prefetch', { label: t('queues.prefetch'), type: 'number', width: 5, hint: t('queues.prefetchHint') })}`
-
-/**
- * Asks for a consumer's settings, and for its queue if there is a choice.
- * @param {() => string} title @param {() => string} action @param {string[]} queues
- * @param {import('../../queues/consumer.js').Settings} settings
- */
-export const askConsumer = (title, action, queues, { prefetch, isManual }) =>
-  openForm({
-    title,
-    action,
-    values: { queue: queues[0], prefetch: String(prefetch), acks: isManual ? 'manual' : 'auto' },
-    rules: { prefetch: wholeNumber(1, PREFETCH_MAX) },
-    fields: (form) =>
-      html`${queues.length > 1 ? field(form, 'queue', { label: t('queues.queue'), type: 'select', options: queues }) : ''}
-      ${settingsFields(form, t('queues.acks.manual'))}`,
-    work: async ({ queue, prefetch, acks }) => ({ queue, prefetch: Number(prefetch), isManual: acks === 'manual' }),
-  }).closed

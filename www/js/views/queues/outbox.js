@@ -7,40 +7,37 @@ import { server } from '../../queues/server.js'
 const UNSENT_MAX = 20
 
 export class Outbox {
-  #host
+  #stage
   #unsent = 0
-  /** Keeps the order of messages that wait for the connection. */ #ready = Promise.resolve()
   /** Why the last message was not sent. @type {() => string} */ error = () => ''
 
-  /** @param {import('./stage.js').Stage} host */
-  constructor(host) {
-    this.#host = host
+  /** @param {import('./stage.js').Stage} stage */
+  constructor(stage) {
+    this.#stage = stage
   }
 
-  /** @param {Event} event @param {() => string} fault of the other fields; '' if there is none @param {(text: string) => Promise<unknown>} send */
-  async submit(event, fault, send) {
-    event.preventDefault()
-    const field = /** @type {HTMLInputElement} */ (this.#host.messageField)
-    const { value: typed, placeholder } = field
-    const refusal = () => fault() || (this.#unsent < UNSENT_MAX ? '' : t('queues.tooMany', { count: UNSENT_MAX }))
-    this.error = refusal() ? refusal : () => ''
-    this.#host.requestUpdate()
-    if (refusal()) return
+  /** @param {import('../../queues/producer.js').Sender} sender @param {(text: string) => import('../../queues/types.js').Message} messageOf */
+  async send(sender, messageOf) {
+    const stage = this.#stage
+    const field = /** @type {HTMLInputElement} */ (stage.messageField)
+    const typed = field.value
+    const isFull = this.#unsent >= UNSENT_MAX
+    this.error = () => (isFull ? t('queues.tooMany', { count: UNSENT_MAX }) : '')
+    stage.requestUpdate()
+    if (isFull) return
     field.value = ''
     this.#unsent++
     app.store.pause(false)
     try {
-      await during(t('queues.confirming'), async () => {
-        const ready = () => this.#host.ready()
-        await (this.#ready = this.#ready.then(ready, ready))
-        await send(typed || placeholder)
-      })
+      await during(t('queues.confirming'), () =>
+        sender.send(messageOf(typed), { connected: () => stage.ready(), sending: (sent) => stage.sentence.sent(sent) }),
+      )
     } catch (error) {
       const wasDown = !server.isUp
       this.error = () => (wasDown && server.isUp ? '' : `${t('play.notSent')} ${explain(error)}`)
       field.value ||= typed
     }
     this.#unsent--
-    this.#host.requestUpdate()
+    stage.requestUpdate()
   }
 }

@@ -1,42 +1,52 @@
-// Play for RabbitMQ's clients: publish a message, and watch it take its route. `#/rabbitmq/VHOST` names the virtual host.
+// Play for RabbitMQ's clients: build a setup, publish a message, and watch it take its route. `#/rabbitmq/VHOST` names the
+// virtual host.
 import { html } from 'lit'
-import { app, option } from '../../app.js'
-import { host } from '../../host.js'
+import { live } from 'lit/directives/live.js'
+import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
-import { attempt, during, toast } from '../../kit/toasts.js'
-import { amqpConsumers, producerName, producerOf } from '../../queues/clients.js'
+import { during, toast } from '../../kit/toasts.js'
 import { dropped, openDefinitions } from '../../queues/definitions.js'
-import { EXAMPLE, createExample, startConsumers } from '../../queues/example.js'
+import { formsOf } from '../../queues/forms.js'
+import { withoutOtherBrokers } from '../../queues/scenes.js'
 import { path, server } from '../../queues/server.js'
-import { Composer } from './composer.js'
-import { partsOf } from './controls.js'
-import { unbind } from './dialogs.js'
+import { menu } from './buttons.js'
+import { dropOf, partsOf } from './controls.js'
+import { addVhost, removeVhost, unbind } from './dialogs.js'
+import { AMQP_FIELDS } from './message-fields.js'
+import { temporaryOwner } from './own-clients.js'
 import { Stage } from './stage.js'
 
 /**
  * @typedef {import('../picture/queues/types.js').Scene} Scene
- * @typedef {import('../picture/queues/types.js').Selection} Selection
  * @typedef {import('../../kit/field.js').Entered} Entered
  */
 
-/** The queues of ActiveMQ's example, after which this is still a first visit. */
-const OF_JMS_EXAMPLE = /^(cafe\.orders$|ActiveMQ\.DLQ$|subscription:\/\/)/
+/** @param {string} vhost @returns {Promise<Scene>} */
+const loadScene = (vhost) => server.api('GET', path`tabmq/scene/${vhost}?messages=8`)
 
 export class QueuePlay extends Stage {
   /** '' until the first answer has told which ones exist. */ vhost = ''
-  composer = new Composer(this)
-  /** An app may have a virtual host of the same name, which must not get the example's consumers. */
-  #hasExample = Boolean(host?.lease)
+  /** Kafka's topics, which the picture leaves out until they have a consumer. @type {string[]} */ unusedStreams = []
 
-  /** The scene with the page's own consumers, also those that the server does not have now. */
-  get drawn() {
-    const own = amqpConsumers().filter(({ vhost }) => vhost === this.vhost)
-    return this.withOwn(own.map((one) => one.drawn(one.queue, this.consumers)))
+  constructor() {
+    super('rabbitmq', AMQP_FIELDS)
+  }
+
+  get mayBuildFirstSetup() {
+    return !dropped.file && [undefined, '', '/', 'play', 'cafe'].includes(this.param)
+  }
+
+  /** The exchange to which the form sends. */
+  get exchange() {
+    const { message } = this.composer
+    return message && 'exchange' in message ? message.exchange : ''
   }
 
   connectedCallback() {
     super.connectedCallback()
+    const forms = formsOf('rabbitmq')
     this.own(dropped.onChange(() => this.#import()))
+    this.own(forms.onChange(() => this.poll.value && this.#show(forms.vhost)))
     this.#import()
   }
 
@@ -47,94 +57,111 @@ export class QueuePlay extends Stage {
   }
 
   render() {
-    return this.draw(t('nav.rabbitmq'), () => ({
-      scene: this.drawn,
-      composer: { exchange: this.composer.exchange, content: this.composer.view() },
-      parts: { ...partsOf(this), producers: () => this.#more() },
-      hint: t(this.scene.queues.length ? 'queues.say.begin' : 'queues.say.empty'),
-    }))
+    return this.draw(t('nav.rabbitmq'), (scene) => ({ parts: partsOf(this, scene), hint: this.#hint(scene) }))
   }
 
-  /** Other ways to get exchanges and queues. */
-  #more() {
+  /** @param {Scene} scene */
+  #hint({ queues, exchanges, bindings }) {
+    const hasExchange = exchanges.some(({ name }) => !/^(amq\.|$)/.test(name))
+    if (!queues.length) return t('queues.say.empty')
+    if (hasExchange && !bindings.length) return t('build.say.drag')
+    return t(this.exchange ? 'queues.say.begin' : 'build.say.default')
+  }
+
+  /** @param {import('./drag.js').End} from @param {import('./drag.js').End} to */
+  dropOf(from, to) {
+    return dropOf(this, this.picture?.scene ?? this.drawn, from, to)
+  }
+
+  /** @param {{ vhost?: string, hint: () => string }} preset */
+  showPreset(preset) {
+    if (preset.vhost) this.#show(preset.vhost)
+    super.showPreset(preset)
+  }
+
+  vhostControls() {
+    const { vhost } = this
+    const vhosts = this.poll.value?.vhosts ?? []
+    const add = async () => {
+      const name = await addVhost(vhosts)
+      if (name) this.#show(name)
+    }
+    const remove = async () => (await removeVhost(vhost)) && this.#show('')
     const chosen = (/** @type {Entered} */ { target }) => {
       const [file] = target.files ?? []
       // Without this, the same file could not be chosen again.
       target.value = ''
       if (file) openDefinitions(file)
     }
-    const example = async () => {
-      if (!(await attempt(t('queues.example'), createExample))) return
-      this.#hasExample = false
-      this.#show(EXAMPLE)
-    }
-    return html`<label class="play-link queue-file"
-        >${t('queues.file.open')}<input type="file" class="hidden" name="definitions" accept=".json" @change=${chosen}
-      /></label>
-      ${this.scene.queues.length && this.poll.value?.vhosts?.includes(EXAMPLE) ? '' : html`<button type="button" class="small quiet queue-example" data-do="example" @click=${example}>${t('queues.example')}</button>`}`
+    const chooseFile = () => /** @type {HTMLElement | null} */ (this.querySelector('[name=definitions]'))?.click()
+    return html`<div class="queue-vhost">
+      <label
+        >${t('queues.vhost')}
+        <select name="vhost" @change=${(/** @type {Entered} */ { target }) => this.#show(target.value)}>
+          ${vhosts.map((name) => html`<option value=${name} .selected=${live(name === vhost)}>${name}</option>`)}
+        </select></label
+      >
+      ${menu(this, { kind: 'server' }, t('queues.vhost'), [
+        ['add-vhost', `${t('build.add.vhost')}…`, add],
+        ['definitions', `${t('queues.file.open')}…`, chooseFile],
+        vhost !== '/' && ['delete', t('build.deleteVhost'), remove],
+      ])}
+      <input type="file" hidden name="definitions" accept=".json" @change=${chosen} />
+    </div>`
   }
 
-  vhostChooser() {
-    return html`<label class="queue-vhost"
-      >${t('queues.vhost')}
-      <select name="vhost" @change=${(/** @type {Entered} */ { target }) => this.#show(target.value)}>
-        ${this.poll.value?.vhosts?.map((name) => html`<option value=${name} .selected=${name === this.vhost}>${name}</option>`)}
-      </select></label
-    >`
-  }
-
-  /** @param {Selection} selection */
+  /** @param {import('./stage.js').Selection} selection */
   async pick(selection) {
     super.pick(selection)
     if (selection.kind !== 'binding') return
     const { binding } = selection
-    if (binding.implicit === 'default') this.composer.choose('', binding.destination)
+    if (binding.implicit === 'default') this.composer.sendTo({ exchange: '', key: binding.destination })
     if (binding.implicit) return
-    await unbind(this.vhost, binding)
+    const owner = binding.destination_type === 'queue' ? temporaryOwner(this.drawn, binding.destination) : undefined
+    if (await unbind(this.vhost, binding, owner)) this.messageField?.focus({ preventScroll: true })
     this.selection = null
     this.changed()
   }
 
-  connect() {
-    return producerOf(this.vhost)
-  }
-
-  /** @param {string} vhost */
+  /** @param {string} vhost '' lets `fetch` choose */
   #show(vhost) {
     ;[this.vhost, this.param, this.selection, this.producer] = [vhost, vhost, null, undefined]
-    if (this.isConnected) history.replaceState(history.state, '', path`#/rabbitmq/${vhost}`)
+    if (this.isConnected) history.replaceState(history.state, '', vhost ? path`#/rabbitmq/${vhost}` : '#/rabbitmq')
     this.sentence.begin(null)
-    this.composer.choose(null)
+    this.composer.reset()
     if (this.picture) this.picture.filter = ''
     this.picture?.reset()
     app.store.pause(false)
     this.poll.restart({ keepsValue: true })
   }
 
-  async load() {
-    const list = async () =>
-      /** @type {{ name: string }[]} */ (await server.api('GET', 'vhosts')).map(({ name }) => name)
-    let vhosts = await list()
-    if (!vhosts.includes(this.vhost)) {
-      const missing = this.vhost
-      // The cluster of a program or a test must not get the example by a slip.
-      const isFirstVisit = !missing && option('demo') !== 'off' && app.isPlayground && !vhosts.includes(EXAMPLE)
-      /** @type {{ vhost: string, name: string, type: string }[]} */
-      const all = vhosts.includes(EXAMPLE) ? [] : await server.api('GET', 'queues')
-      // Each topic of Kafka is listed as a stream.
-      const queues = all.filter(({ type, name }) => type !== 'stream' && !OF_JMS_EXAMPLE.test(name))
-      if (isFirstVisit && !queues.length && !dropped.file) vhosts = await createExample().then(list)
-      if (this.vhost === missing)
-        this.vhost = vhosts.includes(EXAMPLE) ? EXAMPLE : (queues[0]?.vhost ?? vhosts[0] ?? '/')
-      if (missing) this.sentence.begin(() => t('queues.say.missing', { missing }))
+  /** The one that was shown last, or else the first with a queue. @param {string[]} vhosts */
+  async #chooseVhost(vhosts) {
+    const saved = formsOf('rabbitmq').vhost
+    if (vhosts.includes(saved)) return saved
+    /** @type {{ vhost: string }[]} */
+    const queues = await server.api('GET', 'queues')
+    const hasOwn = vhosts.includes('/') && withoutOtherBrokers(await loadScene('/'), '/').queues.length > 0
+    return hasOwn ? '/' : (queues.find(({ vhost }) => vhost !== '/')?.vhost ?? vhosts[0] ?? '/')
+  }
+
+  async fetch() {
+    const asked = this.vhost
+    const vhosts = /** @type {{ name: string }[]} */ (await server.api('GET', 'vhosts')).map(({ name }) => name)
+    if (!vhosts.includes(asked)) {
+      const chosen = await this.#chooseVhost(vhosts)
+      if (this.vhost === asked) {
+        this.vhost = chosen
+        if (asked) this.sentence.begin(() => t('queues.say.missing', { missing: asked }))
+      }
     }
     const { vhost } = this
-    /** @type {Scene} */
-    const scene = await server.api('GET', path`tabmq/scene/${vhost}?messages=8`)
-    if (vhost === this.vhost)
-      this.producer = scene.connections.findLast(({ label }) => label === producerName(vhost))?.id
-    if (vhost === EXAMPLE && !this.#hasExample) startConsumers(scene.queues)
-    this.#hasExample ||= vhost === EXAMPLE
+    const all = await loadScene(vhost)
+    const scene = withoutOtherBrokers(all, vhost)
+    if (vhost === this.vhost && asked === vhost) formsOf('rabbitmq').show(vhost)
+    this.unusedStreams = all.queues.flatMap((one) =>
+      one.type === 'stream' && !scene.queues.includes(one) ? one.name : [],
+    )
     return { vhosts, scene }
   }
 

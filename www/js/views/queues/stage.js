@@ -3,26 +3,33 @@ import { html } from 'lit'
 import { app } from '../../app.js'
 import { addTexts, t } from '../../i18n/index.js'
 import { useStyles } from '../../kit/styles.js'
+import { attempt } from '../../kit/toasts.js'
 import { View } from '../../kit/view.js'
-import { changes } from '../../queues/consumer.js'
+import '../../presets/menu.js'
+import { changes } from '../../queues/client.js'
+import { clientsOf } from '../../queues/clients.js'
+import { begin } from '../../queues/first-visit.js'
+import { formsOf } from '../../queues/forms.js'
 import { Poll } from '../../queues/poll.js'
 import { server } from '../../queues/server.js'
+import { traffic } from '../../queues/traffic.js'
 import { EMPTY_SCENE } from '../picture/queues/picture.js'
+import { nextAckButton } from './buttons.js'
 import { withoutValue } from './common.js'
+import { Composer } from './composer.js'
+import { listenForDrags } from './drag.js'
+import { ownProducers, withOwnConsumers } from './own-clients.js'
 import { Sentence } from './sentence.js'
 
 useStyles('../play/play.css', import.meta.url)
+useStyles('./stage.css', import.meta.url)
 await addTexts('queues-sentences')
 
 /**
  * @typedef {import('../picture/queues/types.js').Scene} Scene
- * @typedef {import('../picture/queues/types.js').Selection} Selection
+ * @typedef {import('../picture/queues/types.js').Selection | { kind: 'server' }} Selection
  * @typedef {import('../picture/queues/types.js').TraceEvent} TraceEvent
- * @typedef {object} Shown
- * @property {Scene} scene
- * @property {{ exchange?: string, queue?: string, content: unknown }} composer
- * @property {import('../picture/queues/types.js').Parts} parts
- * @property {string} hint the sentence while nothing has happened
+ * @typedef {import('./message-fields.js').MessageFields<import('../../queues/types.js').Message>} Fields
  */
 
 /** The most producers of other programs that are drawn. */
@@ -31,38 +38,87 @@ const OTHERS_MAX = 3
 const NARROW_PX = 940
 
 export class Stage extends View {
-  static slices = ['page', 'topics', 'brokers']
+  static slices = ['page', 'topics', 'brokers', 'links']
   static everyMs = 200
   /** @type {import('lit').PropertyDeclarations} */ static properties = { param: {}, selection: { state: true } }
   vhost = '/'
-  sentence = new Sentence()
+  /** @type {Sentence} */ sentence = new Sentence(this)
   poll = new Poll(this, () => this.load())
   /** The id of the user's connection. @type {number | undefined} */ producer
   /** The connections of other programs that have published, the latest last. @type {Set<number>} */ #others = new Set()
   /** @type {(() => void) | null} */ #endTrace = null
+  /** @type {Promise<unknown> | undefined} */ #begun
+  /** The connection of which `producer` is the id. @type {unknown} */ #identified
+  #frame = 0
+  #isAsking = false
 
-  constructor() {
+  /** @param {import('../../queues/types.js').Broker} broker @param {unknown} fields its `MessageFields` */
+  constructor(broker, fields) {
     super()
+    this.broker = broker
+    this.fields = /** @type {Fields} */ (fields)
+    this.composer = new Composer(this)
     this.param = ''
     /** @type {Selection | null} */ this.selection = null
     this.addEventListener('click', ({ target }) => {
       if (!(/** @type {Element} */ (target).closest('.pic-head, .qp-key, [data-menu]'))) this.selection = null
     })
     this.addEventListener('keydown', ({ key }) => key === 'Escape' && this.#closeMenu())
+    this.addEventListener('preset', (event) => this.showPreset(/** @type {CustomEvent} */ (event).detail))
+    listenForDrags(this)
   }
 
-  /** @abstract It also sets `producer`. @returns {Promise<{ scene: Scene, vhosts?: string[] }>} */
-  async load() {
+  /** @param {{ vhost?: string, hint: () => string }} preset */
+  showPreset({ hint }) {
+    this.sentence.begin(hint)
+    this.changed()
+  }
+
+  /** @abstract Asks the server for the scene of `vhost`. @returns {Promise<{ scene: Scene, vhosts?: string[] }>} */
+  async fetch() {
     return { scene: EMPTY_SCENE }
   }
 
-  /** @abstract Opens the user's connection. @returns {Promise<unknown>} */
-  async connect() {
+  /** @abstract What dragging from one card to another does; null if nothing. @param {import('./drag.js').End} _from @param {import('./drag.js').End} _to @returns {import('./drag.js').Drop | null} */
+  dropOf(_from, _to) {
     return null
+  }
+
+  /** False while the first setup would be in the way. */
+  get mayBuildFirstSetup() {
+    return true
+  }
+
+  async load() {
+    await (this.#begun ??= attempt(t('queues.opening'), () => begin(this.broker, this.mayBuildFirstSetup)))
+    const loaded = await this.fetch()
+    const label = this.sender.connection?.label
+    const own = loaded.scene.connections.findLast((one) => one.label === label)
+    // An answer may be older than the connection.
+    if (own || !label) this.producer = own?.id
+    return loaded
+  }
+
+  get clients() {
+    return clientsOf(this.broker)
+  }
+
+  get sender() {
+    return this.clients.sender(this.vhost)
   }
 
   get scene() {
     return this.poll.value?.scene ?? EMPTY_SCENE
+  }
+
+  /** The scene with the page's own consumers, also those that the server does not have now. */
+  get drawn() {
+    return withOwnConsumers(this.scene, this.clients, this.vhost)
+  }
+
+  /** The scene whose exchanges or destinations the form offers. */
+  get offered() {
+    return this.scene
   }
 
   get picture() {
@@ -78,19 +134,26 @@ export class Stage extends View {
   connectedCallback() {
     super.connectedCallback()
     this.classList.add('queue-stage')
-    let was = server.state
     const stateChanged = () => {
-      if (was !== 'running' && was !== 'blocked' && server.isUp && this.poll.value)
-        this.sentence.begin(() => t('queues.say.back'))
-      was = server.state
       if (server.isUp) return
-      // The next server gives the same ids to other things.
+      // The next server gives the same ids to other connections.
       this.picture?.reset()
       this.#others.clear()
     }
+    // A busy consumer changes many times in a frame.
+    const clientChanged = () => {
+      if (this.#frame) return
+      this.#frame = requestAnimationFrame(() => {
+        this.#frame = 0
+        this.changed()
+      })
+    }
     const trace = () => this.#trace()
     this.own(server.onChange(stateChanged))
-    this.own(changes.onChange(() => this.changed()))
+    // The page's copy keeps a message's history when the server is killed.
+    this.own(traffic.watch(() => {}))
+    this.own(changes.onChange(clientChanged))
+    this.own(formsOf(this.broker).onChange(() => this.composer.reset()))
     document.addEventListener('visibilitychange', trace)
     this.own(() => document.removeEventListener('visibilitychange', trace))
     this.own(trace)
@@ -109,47 +172,51 @@ export class Stage extends View {
       this.picture?.updateComplete.then(() => this.messageField?.focus({ preventScroll: true }))
   }
 
-  /** @param {string} title @param {() => Shown} shown */
+  /** @param {string} title @param {(scene: Scene) => { parts: import('../picture/queues/types.js').Parts, hint: string }} shown hint: the sentence while nothing has happened */
   draw(title, shown) {
     const heading = html`<h1 class="hidden">${title}</h1>`
     if (!this.poll.value) return html`${heading}${withoutValue(this.poll)}`
-    const { scene, composer, parts, hint } = shown()
-    const others = this.scene.connections.filter(({ id }) => server.isUp && this.#others.has(id))
+    const { drawn: scene, clients, vhost, fields, selection } = this
+    const { parts, hint } = shown(scene)
+    const { message } = this.composer
+    const content = this.composer.view(nextAckButton(this))
+    const own = ownProducers(scene, clients, vhost, fields)
+    const isOther = (/** @type {number} */ id) =>
+      server.isUp && this.#others.has(id) && id !== this.producer && !own.some(({ connection }) => connection === id)
+    const others = scene.connections.filter(
+      ({ id }) => isOther(id) && !scene.consumers.some((one) => one.label && one.connection === id),
+    )
     const producers = [
-      { connection: this.producer ?? -1, label: '', ...composer },
-      ...others.map(({ id, name, label }) => ({ connection: id, label: label || name })),
+      { connection: this.producer ?? -1, label: '', ...(message && fields.targetOf(message)), content },
+      ...own,
+      ...others.slice(-OTHERS_MAX).map(({ id, name, label }) => ({ connection: id, label: label || name })),
     ]
-    return html`${heading}
+    return html`${heading}${this.#elsewhere()}
       <tabmq-queue-picture
         .narrowPx=${NARROW_PX}
+        .vhost=${vhost}
         .scene=${scene}
         .producers=${producers}
         .parts=${parts}
-        .selection=${this.selection}
+        .selection=${selection?.kind === 'server' ? null : selection}
         @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.pick(detail)}
       ></tabmq-queue-picture>
-      <p class="play-sentence" role="status" data-sentence>${this.#say() ?? hint}</p>`
+      <p class="play-sentence" role="status" data-sentence>${this.sentence.view() ?? hint}</p>`
   }
 
-  #say() {
-    const { state, reason } = server
-    const why =
-      state === 'blocked'
-        ? t(`queues.blocked.${/** @type {'diskFull' | 'lowMemory' | 'unavailable'} */ (reason)}`)
-        : reason
-    return state === 'running' ? this.sentence.view() : t(`queues.say.server.${state}`, { reason: why })
-  }
-
-  /** The scene with the page's own consumers instead of the server's view of them. @param {Scene['consumers']} own @returns {Scene} */
-  withOwn(own) {
-    const tags = new Set(own.map(({ tag }) => tag))
-    const others = this.consumers.filter(({ tag }) => !tags.has(tag))
-    return { ...this.scene, state: server.state, consumers: [...own, ...others] }
-  }
-
-  /** Those that the server has now. */
-  get consumers() {
-    return server.isUp ? this.scene.consumers : []
+  #elsewhere() {
+    const { clients, vhost } = this
+    if (!clients.isElsewhere || !clients.all.some((one) => one.vhost === vhost)) return ''
+    const runHere = async () => {
+      this.messageField?.focus({ preventScroll: true })
+      await clients.runHere()
+    }
+    return html`<p class="queue-elsewhere" role="status">
+      ${t('build.elsewhere')}
+      <button type="button" class="small" data-do="run-here" @click=${() => this.act(runHere)}>
+        ${t('build.runHere')}
+      </button>
+    </p>`
   }
 
   /** Does what the user has chosen, and shows the outcome. @param {() => unknown} run */
@@ -161,16 +228,33 @@ export class Stage extends View {
     this.changed()
   }
 
+  /** The scene as the server has it now, for a dialog that must offer what was added a moment ago. @template Result @param {(scene: Scene) => Result} open */
+  async ask(open) {
+    if (this.#isAsking) return
+    this.#isAsking = true
+    const { vhost } = this
+    const { scene } = await this.load().catch(() => this)
+    this.#isAsking = false
+    return vhost === this.vhost ? open(withOwnConsumers(scene, this.clients, vhost)) : undefined
+  }
+
+  /** Moves the focus away from a card that is about to go. @param {string} action of a button that stays */
+  focusOn(action) {
+    const button = /** @type {HTMLElement | null} */ (this.querySelector(`[data-do=${action}]:enabled`))
+    ;(button ?? this.messageField)?.focus({ preventScroll: true })
+  }
+
   /** @param {Selection} selection */
   pick(selection) {
     this.selection = JSON.stringify(selection) === JSON.stringify(this.selection) ? null : selection
   }
 
-  /** Resolves when the user's connection is open and known, so that its message can be followed. */
+  /** Resolves when the id of the user's open connection is known, so that its message can be followed. */
   async ready() {
     this.#trace()
-    await this.connect()
-    if (this.producer === undefined) await this.load()
+    const { connection } = this.sender
+    if (connection !== this.#identified || this.producer === undefined) await this.load()
+    this.#identified = connection
     this.requestUpdate()
   }
 
@@ -201,22 +285,16 @@ export class Stage extends View {
   #heard(all) {
     const events = all.filter(({ vhost }) => vhost === this.vhost)
     if (!events.length) return
-    const nameOf = (/** @type {number} */ id) => this.nameOf(id)
     const { version } = this.sentence
     for (const event of events) {
-      this.sentence.hear(event, this.producer, nameOf)
-      if (event.type === 'routed' && event.connection !== null && event.connection !== this.producer)
-        this.#others.add(event.connection)
+      this.sentence.hear(event, this.producer)
+      if (event.type === 'routed' && event.connection !== null) this.#others.add(event.connection)
     }
-    this.#others = new Set([...this.#others].slice(-OTHERS_MAX))
+    // Among them are the page's own clients.
+    this.#others = new Set([...this.#others].slice(-OTHERS_MAX - 1 - this.clients.all.length))
     this.picture?.play(events)
     // Under heavy traffic, only the next scene is drawn.
     if (version !== this.sentence.version) this.requestUpdate()
     this.poll.refresh()
-  }
-
-  /** '' for one that the scene does not have. @param {number} connection */
-  nameOf(connection) {
-    return this.scene.connections.find(({ id }) => id === connection)?.label ?? ''
   }
 }

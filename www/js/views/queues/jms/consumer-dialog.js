@@ -1,84 +1,61 @@
-// The dialogs that add and change a consumer of Play. They stay open if the server refuses the selector.
+// What a consumer reads in ActiveMQ: a destination, with a selector, and for a topic perhaps durably.
 import { html } from 'lit'
+import { app } from '../../../app.js'
 import { t } from '../../../i18n/index.js'
-import { field, wholeNumber } from '../../../kit/field.js'
-import { openForm } from '../../../kit/form-dialog.js'
-import { freeName } from '../../../queues/consumer.js'
-import { StompConsumer } from '../../../queues/jms/clients.js'
-import { parseStompName, stompName } from '../../../queues/jms/destination.js'
-import { server } from '../../../queues/server.js'
-import { CONSUMERS_MAX } from '../../picture/queues/picture.js'
-import { PREFETCH_MAX, settingsFields } from '../dialogs.js'
+import { field } from '../../../kit/field.js'
+import { destinationsOf, parseStompName, stompName } from '../../../queues/jms/destination.js'
+import { LIMITS } from '../../../queues/setup-check.js'
+import { say } from '../buttons.js'
+import { askConsumer, atMost, newConsumer, whyFull } from '../client-dialogs.js'
 
-/** @typedef {import('../../../kit/field.js').Form} Form */
+/** @typedef {import('./play.js').JmsPlay} Play */
 
-/** @param {Form} form @param {string} hint */
-const fields = (form, hint) =>
-  html`${field(form, 'selector', { label: t('queues.jms.selector'), mono: true, width: 30, hint })}
-  ${settingsFields(form, t('activemq.acks.manual'))}`
+/** @param {import('../../../kit/field.js').Form} form @param {string} hint */
+const selectorField = (form, hint) =>
+  field(form, 'selector', { label: t('queues.jms.selector'), mono: true, width: 30, hint })
 
-/** @param {Record<string, string>} values */
-const settingsOf = ({ prefetch, acks }) => ({ prefetch: Number(prefetch), isManual: acks === 'manual' })
-
-/** @param {import('../../picture/queues/types.js').Scene} scene @param {import('../../../queues/jms/destination.js').Destination[]} destinations */
-export function addConsumer(scene, destinations) {
-  const isFull = (/** @type {string} */ from) =>
-    scene.consumers.filter(({ queue }) => `/queue/${queue}` === from).length >= CONSUMERS_MAX
-  /** @param {Record<string, string>} values */
-  async function work(values) {
-    const from = parseStompName(values.from)
+/** @param {Play} play @param {import('../../../queues/types.js').Destination} [chosen] */
+export async function addConsumer(play, chosen) {
+  const name = await play.ask((scene) => {
+    const options = destinationsOf(scene).map(stompName)
+    const from = chosen ?? destinationsOf(scene)[0]
+    if (!from) return
     const taken = scene.queues.map(({ subscription }) => subscription?.client_id ?? '')
-    const name = freeName(from.kind === 'topic' ? 'reader' : 'worker', taken)
-    const durable = from.kind === 'topic' && values.durable ? { clientId: name, name } : undefined
-    const consumer = new StompConsumer(name, { from, selector: values.selector.trim(), durable }, settingsOf(values))
-    await consumer.connect().catch((error) => {
-      consumer.remove()
-      throw error
-    })
-    return consumer
-  }
-  return openForm({
-    title: () => t('queues.add.consumer'),
-    action: () => t('broker.start'),
-    values: { from: stompName(destinations[0]), durable: '', selector: '', prefetch: '1', acks: 'manual' },
-    rules: {
-      from: (from) => (isFull(from) ? t('queues.consumersMax', { count: CONSUMERS_MAX }) : ''),
-      prefetch: wholeNumber(1, PREFETCH_MAX),
-    },
-    fields: (form) =>
-      html`${field(form, 'from', { label: t('activemq.destination'), type: 'select', options: destinations.map(stompName) })}
-      ${parseStompName(form.values.from).kind === 'topic' ? field(form, 'durable', { label: t('activemq.durable'), type: 'checkbox' }) : ''}
-      ${fields(form, t('activemq.selectorHint'))}`,
-    errorsAt: 'selector',
-    work,
-  }).closed
+    /** @type {import('../client-dialogs.js').Source} */
+    const source = {
+      values: { from: stompName(from), durable: '', selector: '' },
+      rules: {
+        from: (text) => (parseStompName(text).kind === 'queue' ? whyFull(scene, parseStompName(text).name) : ''),
+        selector: atMost(LIMITS.textBytes),
+      },
+      fields: (form) =>
+        html`${field(form, 'from', { label: t('activemq.destination'), type: 'select', options })}
+        ${parseStompName(form.values.from).kind === 'topic' ? field(form, 'durable', { label: t('activemq.durable'), type: 'checkbox' }) : ''}
+        ${selectorField(form, t('activemq.selectorHint'))}`,
+      setupOf(values, base) {
+        const from = parseStompName(values.from)
+        const durable = from.kind === 'topic' && values.durable ? { clientId: base.name, name: base.name } : null
+        // Another topic or selector would empty that subscription.
+        if (durable && taken.includes(base.name)) throw Object.assign(new Error(t('queues.taken')), { field: 'name' })
+        return { ...base, from, selector: values.selector.trim(), durable }
+      },
+    }
+    const name = play.clients.freeName(play.vhost, from.kind === 'topic' ? 'reader' : 'worker', taken)
+    return askConsumer(play, newConsumer(name, app.isPlayground), source, { isNew: true })
+  })
+  if (name) say(play, 'start', name)
 }
 
-/** @param {StompConsumer} consumer */
-export function changeConsumer(consumer) {
-  const { name, source, settings } = consumer
-  /** @param {Record<string, string>} values */
-  async function work(values) {
-    const selector = values.selector.trim()
-    if (selector === source.selector) return consumer.change(settingsOf(values))
-    if (!server.isUp) throw new Error(t('queues.isDown'))
-    const wasKilled = consumer.state === 'crashed'
-    ;[consumer.source, consumer.settings] = [{ ...source, selector }, settingsOf(values)]
-    await consumer.connect().catch((error) => {
-      ;[consumer.source, consumer.settings] = [source, settings]
-      if (!wasKilled) consumer.start()
-      throw error
-    })
-  }
-  const { prefetch, isManual } = settings
-  return openForm({
-    title: () => name,
-    action: () => t('queues.apply'),
-    values: { selector: source.selector, prefetch: String(prefetch), acks: isManual ? 'manual' : 'auto' },
-    rules: { prefetch: wholeNumber(1, PREFETCH_MAX) },
+/** @param {Play} play @param {import('../../../queues/consumer.js').Consumer} consumer */
+export async function changeConsumer(play, consumer) {
+  const setup = /** @type {import('../../../queues/types.js').JmsConsumerSetup} */ (consumer.setup)
+  /** @type {import('../client-dialogs.js').Source} */
+  const source = {
+    values: { selector: setup.selector },
+    rules: { selector: atMost(LIMITS.textBytes) },
     fields: (form) =>
-      fields(form, `${t('activemq.selectorHint')} ${source.durable ? t('activemq.selectorEmpties') : ''}`),
-    errorsAt: 'selector',
-    work: (values) => work(values).then(() => true),
-  }).closed
+      selectorField(form, `${t('activemq.selectorHint')} ${setup.durable ? t('activemq.selectorEmpties') : ''}`),
+    setupOf: (values, base) => ({ ...setup, ...base, selector: values.selector.trim() }),
+  }
+  if ((await askConsumer(play, setup, source, { isNew: false })) && setup.running) say(play, 'start', setup.name)
 }

@@ -5,9 +5,11 @@ import { confirm } from '../../../kit/dialog.js'
 import { field, needed } from '../../../kit/field.js'
 import { openForm } from '../../../kit/form-dialog.js'
 import { attempt, toast } from '../../../kit/toasts.js'
-import { stompConsumers } from '../../../queues/jms/clients.js'
-import { VHOST, destinationsOf, isPlainName } from '../../../queues/jms/destination.js'
+import { ownerOf } from '../../../queues/client.js'
+import { clientsOf } from '../../../queues/clients.js'
+import { VHOST, destinationsOf, isPlainName, stompName } from '../../../queues/jms/destination.js'
 import { path, server } from '../../../queues/server.js'
+import { readsDestination } from '../../../queues/setup.js'
 import { queueName } from '../../picture/queues/jms.js'
 import { shortText } from '../dialogs.js'
 
@@ -36,8 +38,10 @@ export const addDestination = (scene) =>
       ${field(form, 'kind', { label: t('queues.type'), type: 'select', options: ['queue', 'topic'].map((value) => ({ value, label: t(`queues.jms.${value}`) })), hint: t(`activemq.about.${form.values.kind}`) })}`,
     errorsAt: 'name',
     work: async ({ kind, name }) => {
-      await server.api('PUT', path`tabmq/jms/${kind}s/${name.trim()}`)
-      return /** @type {Destination} */ ({ kind, name: name.trim() })
+      const destination = /** @type {Destination} */ ({ kind, name: name.trim() })
+      await server.api('PUT', path`tabmq/jms/${kind}s/${destination.name}`)
+      await clientsOf('activemq').setDestinations([destination], true)
+      return destination
     },
   }).closed
 
@@ -49,16 +53,12 @@ async function remove(name, text, work) {
   )
 }
 
-/** Deletes a queue or a durable subscription, and the page's own consumers of it. @param {Scene} scene @param {Scene['queues'][number]} queue */
+/** Deletes a queue or a durable subscription, and the page's own clients of it. @param {Scene} scene @param {Scene['queues'][number]} queue */
 export function removeQueue(scene, queue) {
   const { name, type, subscription } = queue
-  const own = stompConsumers().filter(({ source: { from, durable } }) =>
-    subscription
-      ? durable?.clientId === subscription.client_id && durable.name === subscription.name
-      : from.kind === 'queue' && from.name === name,
-  )
   // A client of JMS is not told that its queue is gone.
-  if (scene.consumers.some((one) => one.queue === name && !own.some(({ tag }) => tag === one.tag)))
+  const isOwn = (/** @type {string} */ tag) => clientsOf('activemq').find(VHOST, ownerOf(tag)?.name ?? '')
+  if (scene.consumers.some((one) => one.queue === name && !one.label && !isOwn(one.tag)))
     return void toast(t('activemq.inUse', { name: queueName(queue) }), 'bad')
   const text = t(
     type === 'stream'
@@ -67,15 +67,33 @@ export function removeQueue(scene, queue) {
         ? 'activemq.delete.subscription'
         : 'activemq.delete.queue',
   )
-  return remove(queueName(queue), text, () => {
-    for (const consumer of own) consumer.remove()
-    return server.api('DELETE', path`queues/${VHOST}/${name}`)
+  return remove(queueName(queue), text, async () => {
+    await forget({ kind: 'queue', name }, (setup) => readsDestination(setup, queue))
+    await server.api('DELETE', path`queues/${VHOST}/${name}`)
   })
 }
 
 /** @param {string} name */
 export const removeTopic = (name) =>
-  remove(name, t('activemq.delete.topic'), () => server.api('DELETE', path`tabmq/jms/topics/${name}`))
+  remove(name, t('activemq.delete.topic'), async () => {
+    await forget(
+      { kind: 'topic', name },
+      (setup) => 'from' in setup && setup.from.kind === 'topic' && setup.from.name === name,
+    )
+    await server.api('DELETE', path`tabmq/jms/topics/${name}`)
+  })
+
+/** Removes the page's clients of a destination, which would create it again. @param {Destination} destination @param {(setup: import('../../../queues/types.js').ConsumerSetup) => boolean} reads */
+async function forget(destination, reads) {
+  const clients = clientsOf('activemq')
+  const isIt = (/** @type {Destination} */ one) => stompName(one) === stompName(destination)
+  for (const client of clients.all) {
+    const { setup } = client
+    if ('message' in setup ? 'to' in setup.message && isIt(setup.message.to) : reads(setup))
+      await clients.remove(client)
+  }
+  if (clients.destinations.some(isIt)) await clients.setDestinations([destination], false)
+}
 
 /** @param {string} job @param {string} name for the user */
 export const removeSchedule = (job, name) =>

@@ -1,0 +1,106 @@
+// A producer or consumer of Play, in any protocol. It has a connection of its own, and continues while another view is shown.
+import { addTexts } from '../i18n/index.js'
+import { Notifier } from '../notifier.js'
+import { TAB, server } from './server.js'
+
+await addTexts('queues-build')
+
+/**
+ * @typedef {import('./types.js').Broker} Broker
+ * @typedef {import('./types.js').Connection} Connection
+ * @typedef {'starting' | 'running' | 'stopped' | 'crashed'} State `stopped`: it has lost its connection, or waits for
+ *   one. `crashed`: it was killed.
+ */
+
+const TEXT_MAX = 40
+/** The queue server tells a consumer with such a tag the id of each message. */
+const TAG = /^tabmq-page\.(.*)\.([^.]+)-\d+$/s
+
+/** Tells of anything that a client has done or received. */
+export const changes = new Notifier()
+
+let serials = 0
+
+/** The beginning of a body. @param {Uint8Array | null} body */
+export const textOf = (body, max = TEXT_MAX) =>
+  new TextDecoder()
+    .decode(body?.subarray(0, max * 4))
+    .slice(0, max)
+    .replace(/[\uD800-\uDBFF]$/, '')
+
+/** Whose a consumer tag is; null if it is not of a tab of this page. @param {string} tag */
+export function ownerOf(tag) {
+  const [, name, tab] = TAG.exec(tag) ?? []
+  return tab ? { name, isOfThisTab: tab === TAB } : null
+}
+
+export class Client {
+  /** Counts the starts and ends, so that nothing of an earlier connection has an effect. */ #run = 0
+  /** Stands for its id in the picture while the server has none. */ serial = ++serials
+  /** @type {State} */ state = 'crashed'
+  /** @type {Connection | null} */ connection = null
+  /** The tag with which it consumes on this connection. */ tag = ''
+  /** Is called when the server has closed its connection or cancelled it. */ onLost = () => {}
+
+  /** @param {Broker} broker @param {string} vhost @param {string} name */
+  constructor(broker, vhost, name) {
+    this.broker = broker
+    this.vhost = vhost
+    this.name = name
+  }
+
+  /** @returns {Partial<import('./types.js').ConnectOptions>} */
+  get connectOptions() {
+    return {}
+  }
+
+  /** What it does on a new connection. @param {Connection} _connection @param {() => boolean} _isCurrent */
+  async opened(_connection, _isCurrent) {}
+
+  /** Forgets what belongs to the connection that has ended. */
+  ended() {}
+
+  /** Rejects if the server refuses it. While the server is down, it is `stopped`. */
+  async connect() {
+    this.end('starting')
+    const run = this.#run
+    const isCurrent = () => run === this.#run
+    const { vhost, name } = this
+    let hasClosed = false
+    const closed = () => {
+      hasClosed = true
+      if (isCurrent() && this.state === 'running') this.lose()
+    }
+    this.tag = `tabmq-page.${name}.${TAB}-${++serials}`
+    try {
+      const { connect } = await (this.broker === 'rabbitmq' ? import('./connection.js') : import('./jms/connection.js'))
+      const connection = /** @type {Connection} */ (await connect({ vhost, name, closed, ...this.connectOptions }))
+      if (!isCurrent()) return connection.cut()
+      this.connection = connection
+      await this.opened(connection, isCurrent)
+      if (!isCurrent()) return
+      this.state = 'running'
+      if (hasClosed) this.lose()
+      changes.changed()
+    } catch (error) {
+      if (!isCurrent()) return
+      this.end('stopped')
+      if (server.isUp) throw error
+    }
+  }
+
+  lose() {
+    this.end('stopped')
+    this.onLost()
+  }
+
+  /** Cuts its connection. @param {State} state */
+  end(state) {
+    this.#run++
+    const { connection } = this
+    ;[this.connection, this.state] = [null, state]
+    connection?.cut()
+    this.ended()
+    changes.changed()
+  }
+}

@@ -1,0 +1,80 @@
+// What Play keeps in the browser about the open cluster. It is deleted with the cluster (state/clusters.js).
+import { app } from '../app.js'
+import { t } from '../i18n/index.js'
+import { toast } from '../kit/toasts.js'
+import { clientsPrefix, isInIndexedDb } from '../state/clusters.js'
+
+const VERSION = 1
+
+/** One JSON object. A value of a later version is neither used nor replaced. */
+export class Saved {
+  #isNewer = false
+  #hasWarned = false
+
+  /** @param {string} name */
+  constructor(name) {
+    this.key = clientsPrefix(app.source.name) + name
+  }
+
+  /** True if all tabs of the cluster have this value. */
+  get isShared() {
+    return app.isPlayground && isInIndexedDb(app.source.name) && !this.#isNewer
+  }
+
+  /** The page is never told that an app's cluster is deleted, so what belongs to one lasts only as long as the tab. */
+  get #storage() {
+    return this.isShared ? localStorage : app.isPlayground || this.#isNewer ? null : sessionStorage
+  }
+
+  /** Null if there is nothing that can be used. @returns {Record<string, unknown> | null} */
+  read() {
+    let json
+    try {
+      json = this.#storage?.getItem(this.key)
+    } catch {
+      // The browser allows no storage.
+    }
+    if (typeof json !== 'string') return null
+    try {
+      const value = JSON.parse(json)
+      if (value.version === VERSION) return value
+      this.#isNewer = value.version > VERSION
+    } catch {
+      // It is damaged.
+    }
+    this.warn(this.#isNewer ? t('settings.newer') : t('build.damaged'))
+    return null
+  }
+
+  /** @param {object} value */
+  write(value) {
+    try {
+      this.#storage?.setItem(this.key, JSON.stringify({ version: VERSION, ...value }))
+    } catch {
+      this.warn(t('build.notSaved'))
+    }
+  }
+
+  /** Calls `changed` when another tab has written the value. @param {() => void} changed */
+  watch(changed) {
+    addEventListener('storage', ({ key }) => key === this.key && this.isShared && changed())
+  }
+
+  /** The entries of a saved list that pass a check. @template Entry @param {unknown} list @param {(entry: Record<string, unknown>) => Entry} check */
+  intact(list, check) {
+    return (Array.isArray(list) ? list : list === undefined ? [] : [null]).flatMap((entry) => {
+      try {
+        return [check(entry)]
+      } catch {
+        this.warn(t('build.damaged'))
+        return []
+      }
+    })
+  }
+
+  /** Tells the user, once. @param {string} text */
+  warn(text) {
+    if (!this.#hasWarned) toast(text, 'bad')
+    this.#hasWarned = true
+  }
+}

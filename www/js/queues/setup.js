@@ -1,0 +1,217 @@
+// Reads what the user has built for RabbitMQ's or ActiveMQ's clients as setups (types.d.ts), and builds a setup.
+import { app } from '../app.js'
+import { clientsOf } from './clients.js'
+import { formsOf } from './forms.js'
+import { VHOST, destinationsOf, stompName } from './jms/destination.js'
+import { withoutOtherBrokers } from './scenes.js'
+import { JOURNAL, path, server } from './server.js'
+import { checkSetup, isPlainName } from './setup-check.js'
+
+/**
+ * @typedef {import('./types.js').Broker} Broker
+ * @typedef {import('./types.js').Setups} Setups
+ * @typedef {import('../views/picture/queues/types.js').Scene} Scene
+ */
+
+/** How a STOMP client's selector is stored. */
+const CONVERTING = 'convert_string_expressions:'
+
+/** @param {string} vhost @returns {Promise<Scene>} */
+const rabbitScene = async (vhost) =>
+  withoutOtherBrokers(await server.api('GET', path`tabmq/scene/${vhost}?messages=0`), vhost)
+/** @returns {Promise<Scene>} */
+const jmsScene = () => server.api('GET', 'tabmq/jms/scene?messages=0')
+
+/** @param {Broker} broker @param {string} vhost */
+function clientsIn(broker, vhost) {
+  const [clients, forms] = [clientsOf(broker), formsOf(broker)]
+  const { composer, samples } = forms.of(vhost)
+  return {
+    consumers: clients.consumers(vhost).map(({ setup }) => setup),
+    producers: clients.producers(vhost).map(({ setup }) => setup),
+    composer: forms.current.get(vhost) ?? composer,
+    samples,
+  }
+}
+
+/**
+ * The setups that have anything in them: for RabbitMQ one for each virtual host, the shown one first.
+ * It starts no queue server in a cluster without queues.
+ * @template {Broker} Name @param {Name} broker @returns {Promise<Setups[Name][]>} @throws {SetupError} beyond a limit
+ */
+export async function describe(broker) {
+  if (server.absence || server.waitsForUser || !(server.queues || app.store.model.topics.has(JOURNAL))) return []
+  const described = await (broker === 'rabbitmq' ? describeVhosts() : describeDestinations())
+  return described.map((setup) => checkSetup(broker, setup))
+}
+
+async function describeVhosts() {
+  /** @type {{ name: string }[]} */
+  const vhosts = await server.api('GET', 'vhosts')
+  const isShown = (/** @type {{ name: string }} */ { name }) => Number(name === formsOf('rabbitmq').vhost)
+  const setups = await Promise.all(
+    vhosts.sort((a, b) => isShown(b) - isShown(a)).map(({ name }) => describeVhost(name)),
+  )
+  return setups.filter(({ definitions, consumers, producers }) =>
+    [...Object.values(definitions), consumers, producers].some((list) => list.length),
+  )
+}
+
+/** @param {string} vhost */
+async function describeVhost(vhost) {
+  /** @type {import('./types.js').Definitions} */
+  const all = await server.api('GET', path`definitions/${vhost}`)
+  const scene = await rabbitScene(vhost)
+  const declared = new Map(all.queues.map((queue) => [queue.name, queue]))
+  // A Kafka topic that is in use becomes a stream.
+  const queues = scene.queues.flatMap(
+    ({ name, type, arguments: given }) => declared.get(name) ?? (type === 'stream' ? { name, arguments: given } : []),
+  )
+  const has = {
+    queue: new Set(queues.map(({ name }) => name)),
+    exchange: new Set(scene.exchanges.map(({ name }) => name)),
+  }
+  const hasExchange = (/** @type {{ exchange: string }} */ { exchange }) => has.exchange.has(exchange)
+  const { consumers, producers, ...form } = clientsIn('rabbitmq', vhost)
+  return {
+    vhost,
+    definitions: {
+      exchanges: all.exchanges.filter(({ name }) => has.exchange.has(name)),
+      queues,
+      bindings: all.bindings.filter(
+        (one) => has.exchange.has(one.source) && has[one.destination_type].has(one.destination),
+      ),
+      policies: all.policies,
+    },
+    // A killed client may outlast its queue or exchange.
+    consumers: consumers.flatMap((one) =>
+      'queue' in one && (one.queue === null || has.queue.has(one.queue))
+        ? { ...one, bindings: one.bindings.filter(hasExchange) }
+        : [],
+    ),
+    producers: producers.filter(({ message }) => 'exchange' in message && hasExchange(message)),
+    ...form,
+  }
+}
+
+/**
+ * The consumer that would continue a durable subscription as it is; null if STOMP can't ask for that, since any other
+ * request would empty it. It acks by hand, because the messages may be those of somebody's program.
+ * @param {Scene['queues'][number]} queue @param {string} name @returns {import('./types.js').JmsConsumerSetup | null}
+ */
+export function subscriberOf({ subscription, arguments: given }, name) {
+  const isSame = !('x-jms-no-local' in given) && String(given['x-jms-selector'] ?? CONVERTING).startsWith(CONVERTING)
+  if (!subscription?.name || !isSame || subscription.topics.length !== 1 || !isPlainName(subscription.topics[0]))
+    return null
+  return {
+    ...{ name, prefetch: 1, ack: 'manual', workMs: 1000, reply: null, running: true },
+    from: { kind: 'topic', name: subscription.topics[0] },
+    selector: subscription.selector ?? '',
+    durable: { clientId: subscription.client_id, name: subscription.name },
+  }
+}
+
+/** True if this consumer reads that queue or durable subscription. @param {import('./types.js').ConsumerSetup} setup @param {Scene['queues'][number]} queue */
+export const readsDestination = (setup, { name, subscription }) =>
+  'from' in setup &&
+  (subscription
+    ? setup.durable?.clientId === subscription.client_id && setup.durable.name === subscription.name
+    : setup.from.kind === 'queue' && setup.from.name === name)
+
+async function describeDestinations() {
+  const scene = await jmsScene()
+  const { consumers, ...others } = clientsIn('activemq', VHOST)
+  for (const queue of scene.queues) {
+    if (!queue.subscription?.name || consumers.some((one) => readsDestination(one, queue))) continue
+    const name = clientsOf('activemq').freeName(
+      VHOST,
+      'subscriber',
+      consumers.map((one) => one.name),
+    )
+    const subscriber = subscriberOf(queue, name)
+    if (subscriber) consumers.push({ ...subscriber, running: false })
+  }
+  const topics = clientsOf('activemq').destinations.filter(({ kind }) => kind === 'topic')
+  const destinations = [...new Map([...destinationsOf(scene), ...topics].map((one) => [stompName(one), one])).values()]
+  const namesOf = (/** @type {string} */ wanted) =>
+    destinations.flatMap(({ kind, name }) => (kind === wanted && !name.startsWith('ActiveMQ.') ? name : []))
+  const setup = { queues: namesOf('queue'), topics: namesOf('topic'), consumers, ...others }
+  return [setup.queues, setup.topics, consumers, setup.producers].some((list) => list.length) ? [setup] : []
+}
+
+/**
+ * Adds a setup to what is there, and starts its clients. Each replaces the client of the same name.
+ * @param {Broker} broker @param {unknown} given
+ * @param {{ replace?: boolean }} [options] replace: first deletes the page's clients and all that Play shows of the
+ *   virtual host, or of ActiveMQ. Streams stay, since they are Kafka's topics.
+ * @throws {SetupError} before anything is changed
+ */
+export async function apply(broker, given, { replace = false } = {}) {
+  const setup = checkSetup(broker, given)
+  const vhost = 'vhost' in setup ? setup.vhost : VHOST
+  const [clients, forms] = [clientsOf(broker), formsOf(broker)]
+  clients.isNew = false
+  await server.open()
+  await clients.runHere()
+  if (replace) for (const client of clients.all) if (client.vhost === vhost) await clients.remove(client)
+  await ('vhost' in setup ? declareVhost(setup, replace) : declareDestinations(setup, replace))
+  forms.set(vhost, { composer: setup.composer, samples: setup.samples })
+  forms.show(vhost)
+  forms.changed()
+  // One after the other, so that consumers take turns in this order, and are there before the first message.
+  for (const consumer of setup.consumers) {
+    // A durable subscription begins with its first connection.
+    if ('from' in consumer && consumer.durable && !consumer.running)
+      await clients.put(vhost, { ...consumer, ack: 'manual', running: true })
+    await clients.put(vhost, consumer)
+  }
+  for (const producer of setup.producers) await clients.put(vhost, producer)
+  await clients.setDestinations([], true)
+}
+
+/** @param {Setups['rabbitmq']} setup @param {boolean} replace */
+async function declareVhost({ vhost, definitions }, replace) {
+  /** @type {{ name: string }[]} */
+  const vhosts = await server.api('GET', 'vhosts')
+  if (!vhosts.some(({ name }) => name === vhost)) await server.api('PUT', path`vhosts/${vhost}`, {})
+  else if (replace) {
+    const { queues, exchanges } = await rabbitScene(vhost)
+    await deleteQueues(vhost, queues)
+    for (const { name } of exchanges)
+      if (!/^(amq\.|$)/.test(name)) await server.api('DELETE', path`exchanges/${vhost}/${name}`)
+  }
+  await server.api('POST', path`definitions/${vhost}`, definitions)
+}
+
+/** @param {Setups['activemq']} setup @param {boolean} replace */
+async function declareDestinations({ queues, topics, consumers, producers }, replace) {
+  const clients = clientsOf('activemq')
+  if (replace) {
+    const scene = await jmsScene()
+    await deleteQueues(VHOST, scene.queues)
+    for (const { name } of scene.exchanges) await server.api('DELETE', path`tabmq/jms/topics/${name}`).catch(ignoreGone)
+    await clients.setDestinations(clients.destinations, false)
+  }
+  /** @type {import('./types.js').Destination[]} */
+  const named = [
+    ...queues.map((name) => /** @type {const} */ ({ kind: 'queue', name })),
+    ...topics.map((name) => /** @type {const} */ ({ kind: 'topic', name })),
+    ...consumers.map(({ from }) => from),
+    ...producers.map(({ message }) => message.to),
+  ]
+  const destinations = [...new Map(named.map((one) => [stompName(one), one])).values()]
+  await clients.setDestinations(destinations, true)
+  await Promise.all(destinations.map(({ kind, name }) => server.api('PUT', path`tabmq/jms/${kind}s/${name}`)))
+}
+
+/** @param {string} vhost @param {Scene['queues']} queues */
+async function deleteQueues(vhost, queues) {
+  // An exclusive queue goes with its connection.
+  const lasting = queues.filter(({ type, exclusive }) => type !== 'stream' && !exclusive)
+  await Promise.all(lasting.map(({ name }) => server.api('DELETE', path`queues/${vhost}/${name}`).catch(ignoreGone)))
+}
+
+/** @param {Error & { status?: number }} error */
+function ignoreGone(error) {
+  if (error.status !== 404) throw error
+}

@@ -1,0 +1,158 @@
+// The fields of a message for RabbitMQ, in Play's form and in the dialog of a repeating producer.
+import { html } from 'lit'
+import { t } from '../../i18n/index.js'
+import { field } from '../../kit/field.js'
+import { formatHeaders, headersFault, parseHeaders } from '../../queues/headers.js'
+import { PARTS } from '../../queues/setup-check.js'
+import { exchangeName } from '../picture/queues/cards.js'
+import { exchangesOf, shortText } from './dialogs.js'
+
+/**
+ * @typedef {import('../picture/queues/types.js').Scene} Scene
+ * @typedef {import('../../kit/field.js').Form} Form
+ * @typedef {import('../../queues/types.js').AmqpMessage} AmqpMessage
+ * @typedef {Record<string, string>} Values those of checkboxes count as true unless they are empty or false
+ */
+/**
+ * @template Message
+ * @typedef {object} MessageFields what a broker has for its messages
+ * @property {Record<string, import('../../kit/field.js').Rule>} rules
+ * @property {(message: Message) => Values} valuesOf
+ * @property {(values: Values, text: string) => Message} messageOf for values that pass the rules
+ * @property {(scene: Scene, chosen: Message | null) => Message | null} fitted the chosen message if it can be sent, or
+ *   else one that Play chooses; null if there is nowhere to send it
+ * @property {(scene: Scene, message: Message) => { label: string, message: Message }[]} suggestions
+ * @property {(message: Message) => string} routeOf the same for messages that take the same route
+ * @property {(message: Message) => { exchange: string } | { queue: string }} targetOf where its line leads in the picture
+ * @property {(form: Form, scene: Scene) => { shown: unknown, folded: unknown, notes: string[] }} fields `notes` name
+ *   the folded fields that the user has set
+ */
+
+const SUGGESTIONS_MAX = 3
+
+/** The part that both brokers have. */
+export const SHARED = {
+  rules: { replyTo: shortText, correlationId: shortText },
+
+  /** @param {import('../../queues/types.js').MessageBase} message */
+  valuesOf: ({ persistent, awaitsReply, replyTo, correlationId }) => ({
+    ...{ persistent: persistent ? 'on' : '', awaitsReply: awaitsReply ? 'on' : '' },
+    ...{ replyTo, correlationId },
+  }),
+
+  /** @param {Values} values @param {string} text */
+  messageOf: ({ persistent, awaitsReply, replyTo, correlationId }, text) => ({
+    ...{ text, persistent: Boolean(persistent), awaitsReply: Boolean(awaitsReply) },
+    ...{ replyTo, correlationId },
+  }),
+
+  /** @param {Form} form @param {[replyTo: string, correlationId: string]} names as the broker's clients call them */
+  fields(form, [replyTo, correlationId]) {
+    const { awaitsReply } = form.values
+    return html`${field(form, 'persistent', { label: t('build.persistent'), type: 'checkbox' })}
+    ${field(form, 'awaitsReply', { label: t('build.awaitsReply'), type: 'checkbox' })}
+    ${awaitsReply ? '' : field(form, 'replyTo', { label: replyTo, mono: true, placeholder: t('build.queueName') })}
+    ${field(form, 'correlationId', { label: correlationId, mono: true, placeholder: awaitsReply ? t('build.newId') : '' })}`
+  },
+
+  /** @param {Values} values @param {[replyTo: string, correlationId: string]} names */
+  notes: (values, [replyTo, correlationId]) => [
+    values.persistent ? '' : t('build.transient'),
+    values.awaitsReply ? t('build.request') : values.replyTo && replyTo,
+    values.correlationId && correlationId,
+  ],
+}
+
+/** @type {[string, string]} */
+const NAMES = ['reply_to', 'correlation_id']
+
+/** @param {Scene} scene @param {string} exchange */
+const typeOf = (scene, exchange) => scene.exchanges.find(({ name }) => name === exchange)?.type ?? 'direct'
+
+/** Keys that have a route. @param {Scene} scene @param {string} exchange */
+function keysOf(scene, exchange) {
+  const type = typeOf(scene, exchange)
+  if (type === 'fanout' || type === 'headers') return []
+  const filled = (/** @type {string} */ key) => (type === 'topic' ? key.replace(/(?<=^|\.)[*#](?=\.|$)/g, 'x') : key)
+  const keys = exchange
+    ? scene.bindings.flatMap(({ source, routing_key: key }) => (source === exchange ? filled(key) : []))
+    : scene.queues.flatMap(({ name, exclusive }) => (exclusive ? [] : name))
+  // The key for a binding of wildcards alone says nothing, so it comes last.
+  const isVague = (/** @type {string} */ key) => Number(type === 'topic' && /^x(\.x)*$/.test(key))
+  return [...new Set(keys)]
+    .filter(Boolean)
+    .sort((a, b) => isVague(a) - isVague(b))
+    .slice(0, SUGGESTIONS_MAX)
+}
+
+/** The first exchange that has bindings and takes no dead letters, or else the default one. @param {Scene} scene */
+function firstExchange(scene) {
+  const sources = new Set(scene.bindings.map(({ source }) => source))
+  for (const queue of scene.queues) sources.delete(queue.dead_letter_exchange ?? '')
+  const names = exchangesOf(scene)
+  return (
+    names.find((name) => sources.has(name)) ??
+    (scene.queues.length || names[0]?.startsWith('amq.') ? '' : names[0]) ??
+    ''
+  )
+}
+
+/** @type {MessageFields<AmqpMessage>} */
+export const AMQP_FIELDS = {
+  rules: { ...SHARED.rules, key: shortText, headers: headersFault },
+
+  valuesOf: (message) => ({
+    ...SHARED.valuesOf(message),
+    ...{ exchange: message.exchange, key: message.key, headers: formatHeaders(message.headers) },
+  }),
+
+  messageOf: (values, text) => ({
+    ...{ exchange: values.exchange, key: values.key, headers: parseHeaders(values.headers) },
+    ...SHARED.messageOf(values, text),
+  }),
+
+  fitted(scene, chosen) {
+    const isPossible = chosen && scene.exchanges.some(({ name }) => name === chosen.exchange)
+    const message = isPossible ? chosen : PARTS.rabbitmq.message({ exchange: firstExchange(scene) }, '')
+    const key = message.key || (keysOf(scene, message.exchange)[0] ?? '')
+    const word = key.split('.').findLast((one) => one !== 'x')
+    return { ...message, key, text: message.text || word || t('queues.hello') }
+  },
+
+  suggestions(scene, message) {
+    const keys = keysOf(scene, message.exchange)
+    return keys.length > 1 ? keys.map((key) => ({ label: key, message: { ...message, key, text: '' } })) : []
+  },
+
+  routeOf: ({ exchange, key, headers }) => JSON.stringify([exchange, key, headers]),
+
+  targetOf: ({ exchange }) => ({ exchange }),
+
+  fields(form, scene) {
+    const { values } = form
+    const type = typeOf(scene, values.exchange)
+    const names = exchangesOf(scene)
+    const queues = scene.queues.filter(({ exclusive }) => !exclusive)
+    const hasExchanges = scene.bindings.length > 0 || names.some((name) => !name.startsWith('amq.'))
+    const isKeyUsed = type !== 'fanout' && type !== 'headers'
+    const isKeyShown = isKeyUsed && (hasExchanges || queues.length > 1)
+    const options = [...names, ''].map((value) => ({ value, label: exchangeName(value) }))
+    const exchange = field(form, 'exchange', { label: t('queues.exchange'), type: 'select', options })
+    const key = field(form, 'key', { label: t('queues.routingKey'), mono: true })
+    const headers = field(form, 'headers', {
+      label: t('queues.headers'),
+      mono: true,
+      placeholder: 'size=big, version=2',
+    })
+    return {
+      shown: html`${hasExchanges ? exchange : ''}${isKeyShown ? key : ''}${type === 'headers' ? headers : ''}`,
+      folded: html`${hasExchanges ? '' : exchange}${isKeyShown ? '' : key}${type === 'headers' ? '' : headers}
+      ${SHARED.fields(form, NAMES)}`,
+      notes: [
+        !isKeyShown && isKeyUsed && values.key !== (queues[0]?.name ?? '') ? values.key : '',
+        type !== 'headers' && values.headers ? t('build.withHeaders') : '',
+        ...SHARED.notes(values, NAMES),
+      ],
+    }
+  },
+}

@@ -1,0 +1,146 @@
+// Puts the page's own clients into the picture. Their messages are those that they have really received, so the server's
+// view of them counts only if they run in another tab.
+import { t } from '../../i18n/index.js'
+import { ownerOf } from '../../queues/client.js'
+import { clientName } from '../../queues/jms/clients.js'
+import { server } from '../../queues/server.js'
+import { readsDestination } from '../../queues/setup.js'
+import { withEndedSubscriptions } from '../picture/queues/jms.js'
+
+/**
+ * @typedef {import('../picture/queues/types.js').Scene} Scene
+ * @typedef {import('../picture/queues/types.js').Consumer} Drawn
+ * @typedef {import('../../queues/clients.js').Clients} Clients
+ * @typedef {import('../../queues/consumer.js').Consumer} Consumer
+ * @typedef {import('../../queues/producer.js').Sender} Sender
+ */
+
+const HELD_SHOWN = 8
+const DONE_SHOWN = 4
+
+/** Stands for a temporary queue that is not there. @param {string} consumer */
+const placeOf = (consumer) => `temporary://${consumer}`
+
+/** The name of the own consumer whose temporary queue this is, or was. @param {Scene} scene @param {string} queue */
+export function temporaryOwner({ queues, consumers }, queue) {
+  const reader = queues.find(({ name }) => name === queue)?.exclusive && consumers.find((one) => one.queue === queue)
+  return reader && !reader.isCaller ? reader.label : undefined
+}
+
+/** @param {Consumer} consumer @param {Scene} scene @param {Drawn | undefined} known */
+function queueOf({ setup, name }, scene, known) {
+  if (known) return known.queue
+  if ('queue' in setup) return setup.queue ?? placeOf(name)
+  if (setup.from.kind === 'queue') return setup.from.name
+  return scene.queues.find((queue) => readsDestination(setup, queue))?.name ?? `subscription://${name}`
+}
+
+/** @param {Consumer} consumer @param {Scene} scene @param {Drawn | undefined} known the server's view @param {boolean} isElsewhere @returns {Drawn} */
+function drawnOf(consumer, scene, known, isElsewhere) {
+  const { setup, name: label, tag, held, log, done, work, state } = consumer
+  const noAck = setup.ack === 'auto'
+  const drawn = {
+    ...{ id: -consumer.serial, tag, connection: -1, active: true, prefetch: setup.prefetch, unacked: 0, messages: [] },
+    ...known,
+    ...{ label, no_ack: noAck, replies: setup.reply !== null, queue: queueOf(consumer, scene, known) },
+    ...('from' in setup && (setup.from.kind === 'queue' ? { selector: setup.selector } : { topic: setup.from.name })),
+  }
+  if (isElsewhere) return { ...drawn, isElsewhere, state: known ? 'running' : state }
+  return {
+    ...drawn,
+    ...{ state, log, done, messages: held.slice(0, HELD_SHOWN), unacked: noAck ? 0 : held.length },
+    groupNames: [...consumer.groups],
+    ...(work && { work }),
+    // Nobody has killed a durable subscriber that has never been online.
+    ...(state === 'crashed' && !tag && 'from' in setup && setup.durable && { state: 'stopped' }),
+  }
+}
+
+/** The consumer of a producer's replies. @param {Sender} sender @param {Drawn} known @returns {Drawn} */
+const callerOf = ({ name, log }, known) => ({
+  ...known,
+  ...{ label: name || t('build.you'), isCaller: true, log, messages: [], done: log.slice(-DONE_SHOWN).reverse() },
+})
+
+/** An empty place for a temporary queue, with the bindings that it will have again. @param {Scene} scene @param {Consumer} consumer @returns {Scene} */
+function withPlace(scene, { name: owner, setup }) {
+  const name = placeOf(owner)
+  const bindings = ('bindings' in setup ? setup.bindings : []).map(({ exchange, key, arguments: given }) => ({
+    ...{ source: exchange, destination: name, routing_key: key, arguments: given },
+    destination_type: /** @type {const} */ ('queue'),
+  }))
+  const queue = {
+    ...{ name, type: 'classic', durable: false, arguments: {}, ready: 0, unacked: 0, messages: [] },
+    ...{ dead_letter_exchange: null, dead_letter_routing_key: null, exclusive: true, hasEnded: true },
+  }
+  return { ...scene, queues: [...scene.queues, queue], bindings: [...scene.bindings, ...bindings] }
+}
+
+/** @param {Scene} scene @param {Clients} clients @param {string} vhost @returns {Scene} */
+export function withOwnConsumers(scene, clients, vhost) {
+  const { isElsewhere } = clients
+  const theirs = server.isUp ? scene.consumers : []
+  const own = clients.consumers(vhost)
+  const knownOf = (/** @type {import('../../queues/client.js').Client} */ { name, tag, state }) =>
+    isElsewhere && name
+      ? theirs.findLast((one) => ownerOf(one.tag)?.name === name && state !== 'crashed')
+      : theirs.find((one) => one.tag === tag && state === 'running')
+  const callers = [clients.sender(vhost), ...clients.producers(vhost)].flatMap((sender) => {
+    const known = knownOf(sender)
+    return known ? callerOf(sender, known) : []
+  })
+  // The scene may be older than a kill, or than a change of the tab that runs them.
+  const isOwn = (/** @type {Drawn} */ { tag }) => {
+    const owner = ownerOf(tag)
+    return owner && (owner.isOfThisTab || (clients.isShared && owner.name !== ''))
+  }
+  const consumers = [
+    ...own.map((one) => drawnOf(one, scene, knownOf(one), isElsewhere)),
+    ...callers,
+    ...theirs.filter((one) => !isOwn(one)),
+  ]
+  const read = new Set(consumers.map(({ queue }) => queue))
+  const wasOwn = new Set(scene.consumers.filter(isOwn).map(({ queue }) => queue))
+  const hasEnded = (/** @type {Scene['queues'][number]} */ { name, exclusive, subscription }) =>
+    !read.has(name) && (subscription?.name === null || (exclusive && wasOwn.has(name)))
+  const ended = new Set(scene.queues.filter(hasEnded).map(({ name }) => name))
+  /** @type {Scene} */
+  const drawn = {
+    ...scene,
+    state: server.state,
+    consumers,
+    bindings: scene.bindings.filter((one) => one.destination_type === 'exchange' || !ended.has(one.destination)),
+    queues: scene.queues.flatMap((queue) => {
+      const { subscription: one } = queue
+      if (ended.has(queue.name)) return []
+      if (one?.name !== null) return queue
+      const reader = consumers.find((consumer) => consumer.queue === queue.name)
+      return { ...queue, subscription: { ...one, client_id: reader?.label ?? clientName(one.client_id) } }
+    }),
+  }
+  return scene.jms
+    ? withEndedSubscriptions(drawn)
+    : own.filter(({ name }) => read.has(placeOf(name))).reduce(withPlace, drawn)
+}
+
+/**
+ * @param {Scene} scene @param {Clients} clients @param {string} vhost
+ * @param {import('./stage.js').Stage['fields']} fields @returns {import('../picture/queues/types.js').Producer[]}
+ */
+export function ownProducers(scene, clients, vhost, fields) {
+  const { isElsewhere } = clients
+  return clients.producers(vhost).map(({ name, setup, connection, serial, state, sent, unconfirmed, calls }) => {
+    const isIts = (/** @type {string | null} */ label) =>
+      isElsewhere ? label?.replace(/-\w+\.\d+$/, '') === name : connection && label === connection.label
+    const known =
+      server.isUp && state !== 'crashed' ? scene.connections.findLast(({ label }) => isIts(label)) : undefined
+    const answered = calls.flatMap(({ sent: { text, reply } }) => (reply ? { ...reply, request: text } : []))
+    return {
+      ...{ connection: known?.id ?? -1 - serial, label: name, everyMs: setup.everyMs },
+      ...fields.targetOf(setup.message),
+      ...(isElsewhere
+        ? { state: known ? 'running' : state }
+        : { state, sent, unconfirmed, replies: answered.slice(-DONE_SHOWN).reverse() }),
+    }
+  })
+}
