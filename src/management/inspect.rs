@@ -6,6 +6,7 @@ use std::fmt::Write;
 
 use serde_json::{Value as Json, json};
 use tabmq_queues::jms::{Address, AddressKind, VHOST, fields};
+use tabmq_queues::settings::expiration;
 use tabmq_queues::traffic::Party;
 use tabmq_queues::{
     Delivery, EntryState, EntryView, Message, MessageId, Name, Output, Queues, SessionId, Value,
@@ -114,12 +115,14 @@ impl Inspection {
         Ok(Self::Read { views: views.into(), shown, has_more, items: String::new() })
     }
 
-    /// To the `destination` of JMS, into the `queue`, or else to the message's exchange.
+    /// To the `destination` of JMS, into the `queue` with its own exchange and routing key, or else to the message's exchange.
     pub fn publish(call: &mut Call, vhost: &str) -> Reply<Self> {
         open(call, vhost)?;
         let body = call.json()?;
         let fields = Fields(&body);
         let mut message = exact::message_of(fields)?;
+        // `publish_to_queue` does not check it.
+        message.properties.expiration.as_deref().map(expiration).transpose()?;
         let (queues, session) = (&mut *call.queues, call.session);
         let is_routed = if let Some(destination) = fields.text("destination")? {
             if vhost != VHOST {
@@ -132,11 +135,17 @@ impl Inspection {
             queues.check_send(&to, &message)?;
             queues.send(session, &to, message, Some(1));
             queues.last_published().1
-        } else {
-            if let Some(queue) = fields.text("queue")? {
-                queues.queue(vhost, queue).ok_or_else(|| missing("queue_not_found"))?;
-                (message.exchange, message.routing_key) = ("".into(), queue.to_owned().into());
+        } else if let Some(queue) = fields.text("queue")? {
+            queues.queue(vhost, queue).ok_or_else(|| missing("queue_not_found"))?;
+            if fields.get("routing_key").is_none() {
+                message.routing_key = queue.to_owned().into();
             }
+            if !queues.publish_to_queue(session, queue, message)? {
+                return Err(bad_request(REFUSED));
+            }
+            queues.barrier(session, true);
+            true
+        } else {
             queues.publish(session, message, Some(1)).map_err(channel_error)?.is_none()
         };
         Ok(Self::Publish { is_routed, id: queues.last_published().0 })
@@ -178,6 +187,9 @@ impl Inspection {
                 true => Response::json(200, &json!({ "routed": *is_routed, "id": id.0 })),
                 false => bad_request(REFUSED),
             }),
+            (Self::Publish { id, .. }, Output::Barrier(_)) => {
+                Some(Response::json(200, &json!({ "routed": true, "id": id.0 })))
+            }
             (Self::Move { queue, to, is_moved }, Output::Delivery(_, delivery)) if !is_lost(&delivery) => {
                 let mut publish = |queues: &mut Queues| to.take(queues, session, &delivery.message);
                 *is_moved = queues.replace_message(session, queue, delivery.message_id, &mut publish);

@@ -120,6 +120,9 @@ fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
         json["message_bytes_dlx"] = held_bytes.into();
         json["delivery_limit"] = queue.settings.delivery_limit.map_or("unlimited".into(), Json::from);
     }
+    if !queue.is_declared {
+        json["kafka_only"] = true.into();
+    }
     if queue.settings.single_active {
         let active = queues.consumers_of(vhost, queue.name).find(|consumer| consumer.is_active);
         json["single_active_consumer_tag"] = active.map(|it| String::from_utf8_lossy(&it.spec.tag)).into();

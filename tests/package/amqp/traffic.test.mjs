@@ -184,7 +184,7 @@ test('single messages are read exactly, sent again, moved and deleted', async (t
     ['empty', 'void', null],
   ]
   const properties = { delivery_mode: 2, timestamp: '18446744073709551615', type: 'order' }
-  const sent = { queue: 'work', properties, headers, payload: btoa('cake') }
+  const sent = { queue: 'work', exchange: 'gone', routing_key: 'key', properties, headers, payload: btoa('cake') }
   /** @type {number[]} */ const ids = []
   for (let n = 0; n < 3; n++) ids.push((await api('publish/%2F', sent)).id)
   shop.nack(await get(shop, 'work'))
@@ -193,6 +193,7 @@ test('single messages are read exactly, sent again, moved and deleted', async (t
   const read = async (queue = 'work', wanted = ids) => (await api(`queues/%2F/${queue}/read`, { ids: wanted })).messages
   const before = await read()
   assert.deepEqual([before[0].headers, before[0].properties, textOf(before[0])], [headers, properties, 'cake'])
+  assert.deepEqual([before[0].exchange, before[0].routing_key], ['gone', 'key'])
   assert.deepEqual(
     before.map((message) => message.delivered_before),
     [true, false, false],
