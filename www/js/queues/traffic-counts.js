@@ -14,8 +14,8 @@ const EVERY_MS = 1000
 /** The first rates come sooner. */
 const FIRST_MS = 500
 
-/** The values of each point of the chart. */
-const SERIES = ['amqp published', 'amqp delivered', 'jms published', 'jms delivered']
+/** Each point of the chart has two values for each of these. */
+const FAMILIES = /** @type {const} */ (['amqp', 'jms', 'all'])
 
 /** The name of a flow's count in `rates`. @param {CountedClient} client @param {Flow} flow */
 export const keyOf = (client, { exchange, name }) => JSON.stringify([client.id, exchange, name])
@@ -39,9 +39,10 @@ class Counts extends Watched {
     return this.value && (!server.isUp || this.error) ? { since: this.#loadedAt, why: 'queues', params: {} } : null
   }
 
-  /** The rates of publishes and of deliveries. @param {'amqp' | 'jms'} family @param {number} seconds */
+  /** The rates of publishes and of deliveries. @param {(typeof FAMILIES)[number]} family @param {number} seconds */
   chart(family, seconds) {
-    return this.rates.chart(seconds, family === 'amqp' ? [0, 1] : [2, 3])
+    const first = FAMILIES.indexOf(family) * 2
+    return this.rates.chart(seconds, [first, first + 1])
   }
 
   async ask() {
@@ -55,7 +56,10 @@ class Counts extends Watched {
       for (const flow of client.flows) counts.set(keyOf(client, flow), totalOf(flow))
     }
     this.rates.take(value.now, counts)
-    this.rates.plot(SERIES.map((key) => this.rates.of([key])))
+    /** @param {string[]} families */
+    const ratesOf = (...families) =>
+      ['published', 'delivered'].map((count) => this.rates.of(families.map((family) => `${family} ${count}`)))
+    this.rates.plot([...ratesOf('amqp'), ...ratesOf('jms'), ...ratesOf('amqp', 'jms')])
     ;[this.value, this.error, this.#loadedAt] = [value, null, Date.now()]
     this.changed()
     return this.rates.of([]) === null ? FIRST_MS : EVERY_MS

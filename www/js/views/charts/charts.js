@@ -33,6 +33,9 @@ class Charts extends View {
   static properties = { param: {}, query: { attribute: false }, window: { state: true } }
   /** The figures that are drawn. A pause keeps them. @type {ReturnType<typeof figuresOf> | null} */ #shown = null
   #frames = new Frames(SECONDS)
+  /** Set once the cluster is known to have queues. @type {typeof import('../../queues/traffic-counts.js').counts | null} */
+  #queueCounts = null
+  #isWatchingQueues = false
 
   constructor() {
     super()
@@ -45,19 +48,35 @@ class Charts extends View {
     super.connectedCallback()
     this.#frames.start()
     this.own(() => this.#frames.stop())
+    this.own(() => void (this.#isWatchingQueues = false))
+  }
+
+  /** Messages of queues are no records of a user's topic, so they have a chart of their own. */
+  async #watchQueues() {
+    if (this.#isWatchingQueues || !app.source.can('queues') || !app.store.model.topics.has('__queues')) return
+    const [{ server }, { counts }] = await Promise.all([
+      import('../../queues/server.js'),
+      import('../../queues/traffic-counts.js'),
+    ])
+    // Looking at the charts does not start the playground's queue server.
+    if (this.#isWatchingQueues || !this.isConnected || (app.isPlayground && !server.isUp)) return
+    ;[this.#isWatchingQueues, this.#queueCounts] = [true, counts]
+    this.own(counts.watch(() => {}))
   }
 
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
+    this.#watchQueues()
     if (!app.store.paused || changed.has('window') || !this.#shown) this.#shown = figuresOf(this.window, this.#frames)
   }
 
   render() {
     const { data, groups, marks } = this.#shown ?? figuresOf(this.window, this.#frames)
     const drawn = marks.map(({ at, event, more }) => ({ at: at / 1000, label: said(event, more) }))
+    const hasOnlyQueues = this.#queueCounts?.value && !app.store.userTopics().length
     /** @param {keyof typeof data} name @param {import('../../kit/chart.js').Series[]} series */
     const chart = (name, series) =>
-      app.source.isLab && BY_WALL_CLOCK.includes(name)
+      app.source.can('rewind') && BY_WALL_CLOCK.includes(name)
         ? ''
         : html`<section class="panel" data-chart=${name}>
             <tabmq-chart
@@ -82,7 +101,8 @@ class Charts extends View {
       </div>
       <div class="layout charts-layout">
         <div class="charts">
-          ${chart('records', [{ label: t('charts.records.committed'), show: rate }])}
+          ${this.#queueChart(drawn)}
+          ${hasOnlyQueues ? '' : chart('records', [{ label: t('charts.records.committed'), show: rate }])}
           ${chart('bytes', [
             { label: t('charts.bytes.in'), show: byteRate },
             { label: t('charts.bytes.replicated'), show: byteRate },
@@ -139,6 +159,21 @@ class Charts extends View {
           </section>
         </div>
       </div>`
+  }
+
+  /** @param {{ at: number, label: string }[]} marks */
+  #queueChart(marks) {
+    if (!this.#queueCounts?.value) return ''
+    const series = [t('charts.queues.published'), t('charts.queues.delivered')].map((label) => ({ label, show: rate }))
+    return html`<section class="panel" data-chart="queues">
+      <tabmq-chart
+        .title=${t('charts.queues')}
+        .data=${this.#queueCounts.chart('all', this.window)}
+        .series=${series}
+        .marks=${marks}
+        .listed=${false}
+      ></tabmq-chart>
+    </section>`
   }
 
   #filters() {

@@ -1,0 +1,133 @@
+// Kafka's rows of Traffic, from what the brokers report: the growth of each topic, commits, and the fetches of clients.
+import { html } from 'lit'
+import { app, clusterTime } from '../../app.js'
+import { rich, t } from '../../i18n/index.js'
+import { Rates } from '../../queues/traffic-rates.js'
+import { endOf, lagOf } from '../../state/lag.js'
+import { readersOf } from '../topics/facts.js'
+
+/**
+ * @typedef {import('./types.js').Row} Row
+ * @typedef {import('../../../sdk/model.js').Group} Group
+ * @typedef {Omit<Row, 'rate' | 'activity'> & { kind: 'writes' | 'reads' | 'waits', topic: string, counts: [string, number][] }} Found
+ */
+
+const EVERY_MS = 1000
+/** The most client ids that are named beside a group. */
+const MEMBERS_MAX = 3
+/** The queue server reads topics for the consumers of its streams, which RabbitMQ's Traffic names. */
+const QUEUE_SERVER = 'tabmq-streams'
+
+/** @param {number[]} numbers */
+const sum = (numbers) => numbers.reduce((all, one) => all + one, 0)
+
+export class KafkaClients {
+  /** A first commit may be at any offset, and is no traffic. */
+  #rates = new Rates({ startsAtZero: false })
+  /** @type {Found[]} */ #found = []
+
+  /** @param {() => void} changed */
+  watch(changed) {
+    const sample = () => {
+      this.#sample()
+      changed()
+    }
+    this.#sample()
+    return app.store.every(EVERY_MS, sample)
+  }
+
+  instead = () => ''
+  notice = () => ''
+  note = () => t('traffic.note.kafka')
+  series = () => [t('traffic.written'), t('traffic.consumed')]
+  chart = (/** @type {number} */ seconds) => this.#rates.chart(seconds, [0, 1])
+
+  silence() {
+    const partitions = /** @type {string[]} */ (app.store.userTopics()).flatMap((topic) => partitionsOf(topic))
+    const ofGroups = [...app.store.model.groups.keys()].map((group) => lagOf(group).silence)
+    return [...partitions.map(({ silence }) => silence), ...ofGroups].find(Boolean) ?? null
+  }
+
+  /** @returns {Row[]} */
+  rows() {
+    return this.#found.map(({ kind, topic, counts, ...row }) => {
+      const link = html`<a href="#/topics/${encodeURIComponent(topic)}"><bdi>${topic}</bdi></a>`
+      return {
+        ...row,
+        name: kind === 'writes' ? t('traffic.producers') : row.name,
+        activity: rich(`traffic.kafka.${kind}`, { topic: link }),
+        rate: kind === 'waits' ? null : this.#rates.of(counts.map(([key]) => key)),
+      }
+    })
+  }
+
+  #sample() {
+    const topics = /** @type {string[]} */ (app.store.userTopics())
+    const groups = [.../** @type {Map<string, Group>} */ (app.store.model.groups)].sort(([a], [b]) =>
+      a.localeCompare(b),
+    )
+    this.#found = [...topics.flatMap(producers), ...groups.flatMap(members), ...topics.flatMap(soleReaders)]
+    this.#rates.take(clusterTime(), new Map(this.#found.flatMap(({ counts }) => counts)))
+    /** @param {Found['kind']} wanted */
+    const rateOf = (wanted) =>
+      this.#rates.of(this.#found.flatMap(({ kind, counts }) => (kind === wanted ? counts.map(([key]) => key) : [])))
+    this.#rates.plot([rateOf('writes'), rateOf('reads')])
+  }
+}
+
+/** @param {string} topic @returns {import('../../state/sources.js').Known[]} */
+const partitionsOf = (topic) => app.store.sources.partitions(topic)
+
+/** @param {string} topic @returns {Found[]} */
+function producers(topic) {
+  const [key, ends] = [`topic ${topic}`, partitionsOf(topic).map(endOf)]
+  const counts = ends.map((end, index) => /** @type {[string, number]} */ ([`${key} ${index}`, end]))
+  const row = { key, name: '', isPlaceholder: true, tags: [], total: sum(ends), backlog: null }
+  return row.total ? [{ ...row, kind: 'writes', topic, counts }] : []
+}
+
+/** A row for each topic of a group. @param {[string, Group]} named @returns {Found[]} */
+function members([name, { members }]) {
+  const ids = [...new Set(members.map(({ clientId }) => clientId))].sort()
+  const more = ids.length > MEMBERS_MAX ? [t('traffic.more', { count: ids.length - MEMBERS_MAX })] : []
+  const tags = ids.length
+    ? [...ids.slice(0, MEMBERS_MAX), ...more].map((text) => ({ text }))
+    : [{ text: t('traffic.noMembers'), isWarning: true }]
+  const group = { name, href: `#/groups/${encodeURIComponent(name)}`, tags }
+  const places = lagOf(name).places.filter(({ committed }) => committed !== null)
+  const waiting = { ...group, key: `group ${name}`, topic: '', counts: [], total: null, backlog: null }
+  if (!places.length) return members.length ? [{ ...waiting, kind: 'waits' }] : []
+  return [...new Set(places.map(({ topic }) => topic))].map((topic) => {
+    const [key, own] = [`group ${topic} ${name}`, places.filter((place) => place.topic === topic)]
+    // A share group finishes records in any order, so its first unfinished offset would lag.
+    const done = own.map(({ end, lag, committed }) => (lag ? end - lag : (committed ?? 0)))
+    const counts = own.map(({ partition }, at) => /** @type {[string, number]} */ ([`${partition} ${key}`, done[at]]))
+    return {
+      ...group,
+      key,
+      kind: 'reads',
+      topic,
+      counts,
+      total: sum(done),
+      backlog: sum(own.map(({ lag }) => lag ?? 0)),
+    }
+  })
+}
+
+/** The clients that fetch a topic without a group. @param {string} topic @returns {Found[]} */
+function soleReaders(topic) {
+  /** @type {Map<string, Found>} */ const found = new Map()
+  partitionsOf(topic).forEach((partition, index) => {
+    for (const { name, group, position } of readersOf(topic, index, partition)) {
+      if (group || position === null || name === QUEUE_SERVER) continue
+      const [key, tags] = [`reader ${topic} ${name}`, [{ text: t('traffic.noGroup') }]]
+      /** @type {Found} */
+      const row = found.get(name) ?? { key, name, tags, kind: 'reads', topic, counts: [], total: 0, backlog: 0 }
+      found.set(name, row)
+      row.counts.push([`${index} ${key}`, position])
+      row.total = (row.total ?? 0) + position
+      row.backlog = (row.backlog ?? 0) + Math.max(0, endOf(partition) - position)
+    }
+  })
+  return [...found.values()]
+}

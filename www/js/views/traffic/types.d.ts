@@ -1,0 +1,33 @@
+import type { Silence } from '../../state/sources.js'
+
+/** What one client does with one topic, exchange or queue. A figure is null if it is unknown or does not apply. */
+export interface Row {
+  key: string
+  name: string
+  href?: string
+  /** The name stands for clients that are not known, or for their absence. */
+  isPlaceholder?: boolean
+  /** A text or a template. */
+  activity: unknown
+  tags: { text: string; isWarning?: boolean }[]
+  /** Per second. */
+  rate: number | null
+  total: number | null
+  backlog: number | null
+}
+
+/** The clients of one broker. */
+export interface Clients {
+  /** Returns the function that ends the watch. */
+  watch(changed: () => void): () => void
+  /** What stands for the whole view while there is nothing to show; else ''. */
+  instead(): unknown
+  /** What stands above the view. */
+  notice(): unknown
+  silence(): Silence | null
+  rows(): Row[]
+  note(): string
+  /** The labels of the chart's series, and its data. */
+  series(): string[]
+  chart(seconds: number): (number | null)[][]
+}
