@@ -1,19 +1,25 @@
-// All views in both languages and themes, narrow and wide.
+// All views and the header's dialogs in both languages and themes, narrow and wide.
 import assert from 'node:assert/strict'
 import { openChromium, startSite } from '../support/browser.mjs'
-import { openPage, picture, violations } from '../support/page.mjs'
+import { VIEWS, closeDialogs, goTo, openPage, picture, tagOf, violations } from '../support/page.mjs'
 import { testMore } from '../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
 /** Every view, and the pages below some of them. The demo has this topic and this group. */
 const addresses = ({ topic, group }) => [
-  ...['play', 'produce', 'learn', 'lessons/acks-1?step=2', 'lessons/edit', 'lab', 'topics', `topics/${topic}`],
-  ...['records', 'groups', `groups/${group}`, 'transactions', 'charts', 'network', 'network/link-1-2', 'code', 'share'],
-  ...['rabbitmq', 'exchanges', 'exchanges/orders?vhost=cafe', 'queues', 'queues/kitchen?vhost=cafe', 'code/rabbitmq'],
-  ...['activemq', 'destinations', 'destinations/cafe.orders', 'destinations/subscription://manager/urgent-news'],
+  ...VIEWS,
+  ...[
+    'learn',
+    'lessons/acks-1?step=2',
+    'lessons/edit',
+    'lab',
+    `topics/${topic}`,
+    `groups/${group}`,
+    'network/link-1-2',
+  ],
+  ...['exchanges/amq.topic?vhost=%2F', 'queues/checked?vhost=%2F', 'destinations/checked'],
 ]
-
 /** The visible texts whose type is smaller than 13 px. @param {Page} page */
 const tinyTexts = (page) =>
   page.evaluate(() => {
@@ -47,19 +53,41 @@ for (const [colorScheme, width, language] of /** @type {['light' | 'dark', numbe
         const { topic, group } = /** @type {any} */ (globalThis).tabmq.demo
         return { topic, group }
       })
+      await page.evaluate(async () => {
+        const { server } = await import(/** @type {any} */ ('/js/queues/server.js'))
+        await server.api('PUT', 'tabmq/jms/queues/checked')
+        const message = { routing_key: 'checked', properties: {}, payload: 'a cake', payload_encoding: 'string' }
+        await server.api('POST', 'exchanges/%2F/amq.default/publish', message)
+      })
       const faults = []
-      for (const address of addresses(demo)) {
-        await page.evaluate((address) => void (location.hash = `#/${address}`), address)
-        const view = address.split(/[/?]/)[0].replace('lessons', 'learn')
-        await page.waitForSelector(`main > tabmq-${view} h1`, { state: 'attached' })
-        if (/^(lab|lessons\/acks)/.test(address)) await page.waitForSelector('tabmq-picture [data-node]')
-        if (/^(rabbit|active)mq$/.test(view)) await page.waitForSelector('.qp-consumer.running')
-        if (/^(exchanges|queues|destinations)/.test(view)) await page.waitForSelector('main .panel')
+      /** @param {string} name */
+      const check = async (name) => {
         const found = [...(await violations(page)), ...(await tinyTexts(page))]
         const wide = await page.evaluate(() => document.documentElement.scrollWidth)
         if (wide > width) found.push(`${wide} px wide`)
-        faults.push(...found.map((fault) => `${address}: ${fault.slice(0, 300)}`))
-        await picture(page, `${address.replace(/\W/g, '-')}-${colorScheme}-${width}.png`)
+        if (await page.$$eval('dialog', (all) => all.some((one) => one.scrollWidth > one.clientWidth)))
+          found.push('the dialog scrolls sideways')
+        faults.push(...found.map((fault) => `${name}: ${fault.slice(0, 300)}`))
+        await picture(page, `${name.replace(/\W/g, '-')}-${colorScheme}-${width}.png`)
+      }
+      for (const address of addresses(demo)) {
+        const [name, param] = address.split(/[/?]/)
+        await page.evaluate((address) => void (location.hash = `#/${address}`), address)
+        const view = name.replace('lessons', 'learn')
+        if (/^(code|traffic)$/.test(view)) await page.waitForSelector(`[data-switch=${param ?? 'kafka'}][aria-current]`)
+        await page.waitForSelector(`main > ${tagOf(view)} h1`, { state: 'attached' })
+        if (/^(lab|lessons\/acks)/.test(address)) await page.waitForSelector('tabmq-picture [data-node]')
+        if (/^(rabbit|active)mq$/.test(view)) await page.waitForSelector('.qp-consumer.running')
+        if (/^(exchanges|queues|destinations|subscriptions|traffic)/.test(view))
+          await page.waitForSelector('main .panel')
+        if (view === 'code') await page.waitForSelector('tabmq-code:has(.cm-content):has(.pic)')
+        await check(address)
+        // Both dialogs differ by broker, but those of the two queue brokers only in their words.
+        for (const dialog of { topics: ['share', 'cluster'], queues: ['share'] }[address] ?? []) {
+          await goTo(page, dialog)
+          await check(`${dialog} above ${address}`)
+          await closeDialogs(page)
+        }
       }
       for (const fault of faults) t.diagnostic(fault)
       assert.equal(faults.length, 0)

@@ -1,19 +1,162 @@
-// The frame of the page: the header; keyboard shortcuts; the pause.
+// The frame of the page: the header, its broker switch and its dialogs; keyboard shortcuts; the pause.
 import assert from 'node:assert/strict'
+import { readFile, readdir } from 'node:fs/promises'
 import en from '../../www/js/i18n/en.js'
 import ko from '../../www/js/i18n/ko.js'
-import { openChromium, startSite, until } from '../support/browser.mjs'
+import { fromRoot, openChromium, startSite, temporaryProfile, until } from '../support/browser.mjs'
+import { openApp, openSite } from '../package/devtools/tools.mjs'
 import { withSources } from '../support/bundle.mjs'
-import { becomes, goTo, openPage, says, violations } from '../support/page.mjs'
+import { tabmq } from '../support/node.mjs'
+import { becomes, closeDialogs, goTo, openPage, ready, says, switchTo, violations } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-testMore('the header is slim, and has its five entries and its settings in reach at every width', async (t) => {
+test('the broker switch keeps the entry, follows the address, and survives a reload', async (t) => {
+  const site = await startSite(t)
+  const page = await openPage(await openChromium(t), site, { view: 'play', query: 'demo=off&lang=en&storage=memory' })
+  const texts = (selector) => page.locator(selector).allTextContents()
+  const state = async () => [
+    ...(await texts('.entries [aria-current], .broker-switch [aria-current]')),
+    new URL(page.url()).hash.split('?')[0],
+  ]
+  const tabs = () => texts('.inspect-tabs a')
+  await says(page, '.tagline', /message-queue playground/)
+  await switchTo(page, 'activemq')
+  await becomes(state, ['Play', 'ActiveMQ', '#/activemq'])
+  await page.click('[data-entry=inspect]')
+  await becomes(state, ['Inspect', 'ActiveMQ', '#/traffic/activemq'])
+  await becomes(tabs, ['Traffic', 'Queues', 'Topics'])
+  await switchTo(page, 'rabbitmq')
+  await becomes(state, ['Inspect', 'RabbitMQ', '#/traffic/rabbitmq'])
+  await becomes(tabs, ['Traffic', 'Queues', 'Exchanges'])
+  await goTo(page, 'exchanges')
+  await switchTo(page, 'kafka')
+  await becomes(state, ['Inspect', 'Kafka', '#/topics'])
+  await becomes(tabs, ['Traffic', 'Topics', 'Records', 'Groups', 'Cluster'])
+  await page.click('.inspect-tabs >> text=Cluster')
+  await becomes(() => texts('.inspect-views a'), ['Network', 'Charts', 'Transactions'])
+  await page.keyboard.press('Alt+Shift+KeyB')
+  await becomes(state, ['Inspect', 'RabbitMQ', '#/exchanges'])
+  await page.goBack()
+  await becomes(state, ['Inspect', 'Kafka', '#/network'])
+  await page.evaluate(() => void (location.hash = '#/destinations'))
+  await becomes(state, ['Inspect', 'ActiveMQ', '#/destinations'])
+  await page.click('[data-entry=code]')
+  await becomes(state, ['Code', 'ActiveMQ', '#/code/activemq'])
+
+  // Share opens above the view, and gives the focus back.
+  await goTo(page, 'share')
+  await says(page, 'dialog h2', /Share · ActiveMQ/)
+  await page.keyboard.press('Escape')
+  await page.waitForSelector('[data-entry=share]:focus')
+  await becomes(state, ['Code', 'ActiveMQ', '#/code/activemq'])
+  await goTo(page, 'cluster')
+  await says(page, 'dialog', /Storage.*Clusters in this browser.*Connect ActiveMQ clients.*--stomp-port/)
+
+  // The course has no switch, and its address names no broker.
+  await goTo(page, 'learn')
+  await becomes(state, ['Learn', '#/learn'])
+  await page.reload()
+  await page.click('[data-entry=share]')
+  await says(page, 'dialog h2', /Share · ActiveMQ/)
+  await closeDialogs(page)
+  await becomes(state, ['Play', 'ActiveMQ', '#/activemq'])
+})
+
+testMore('a source without queues has no broker switch, whatever was chosen before', async (t) => {
+  const site = await startSite(t)
+  const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
+  await page.evaluate(() => localStorage.setItem('tabmq.broker', 'rabbitmq'))
+  await page.goto(`${site.url}/?source=lab&lang=en`)
+  await ready(page)
+  await says(page, '.inspect-tabs', /Topics ?Records/)
+  assert.equal(await page.locator('.broker-switch').count(), 0)
+  await goTo(page, 'play')
+})
+
+test('no file of the page asks which kind of source it has', async () => {
+  const files = (await readdir(fromRoot('www/js'), { recursive: true })).filter((name) => /\.[jt]s$/.test(name))
+  const asking = []
+  for (const file of files) {
+    const source = await readFile(fromRoot(`www/js/${file}`), 'utf8')
+    if (
+      /\.is(Far|Lab)\b|source\??\.isKafka|\bis(Far|Kafka|Lab)\b.*\} = (app\.)?source|instanceof \w+Source\b/.test(
+        source,
+      )
+    )
+      asking.push(file)
+  }
+  assert.deepEqual(asking, [], 'use source.can(…), from www/js/source/capabilities.js')
+})
+
+testMore("the cluster's menu says whether brokers in Node keep their data in a folder or in memory", async (t) => {
+  const browser = await openChromium(t)
+  for (const [flags, words] of /** @type {[string[], RegExp][]} */ ([
+    [['--data-dir', await temporaryProfile(t)], /^(?!.*memory).*in a folder on disk\. It holds [1-9]/],
+    [[], /data is in memory/],
+  ])) {
+    const { printed } = tabmq(t, '--port', '0', '--ui', ...flags)
+    await until('the command is ready', () => /^ready$/m.test(printed.out))
+    const page = await browser.open(`${/^the page is at (.*)$/m.exec(printed.out)[1]}&lang=en`)
+    await ready(page)
+    assert.equal(new URL(page.url()).hash, '#/traffic')
+    await goTo(page, 'cluster')
+    await says(page, '[data-usage]', words)
+    assert.deepEqual(await page.locator('dialog h3').allTextContents(), ['Storage'])
+  }
+})
+
+testMore(
+  'the devtools open on Traffic, return to their last view after a reload, and warn of an unknown view',
+  async (t) => {
+    const { page, frame } = await openSite(t)
+    await page.setViewportSize({ width: 390, height: 720 })
+    const warnings = []
+    page.on('console', (message) => message.type() === 'warning' && warnings.push(message.text()))
+    const mount = (app, options) =>
+      app.evaluate(({ cluster, mountDevtools }, options) => void mountDevtools(cluster, options), options)
+    await mount(await openApp(page), {})
+    await frame.locator('main > tabmq-traffic').waitFor()
+    const right = await frame
+      .locator('.bar > *')
+      .evaluateAll((all) => Math.max(...all.map((one) => one.getBoundingClientRect().right)))
+    assert.ok(right <= 390 - 44, `the header leaves room for the dock's button, but ends at ${right} px`)
+    await frame.locator('.inspect-tabs [href="#/groups"]').click()
+    await frame.locator('main > tabmq-groups').waitFor()
+
+    await page.reload()
+    const app = await openApp(page)
+    await mount(app, {})
+    await frame.locator('main > tabmq-groups').waitFor()
+    await mount(app, { view: 'topics' })
+    await frame.locator('main > tabmq-topics').waitFor()
+    assert.deepEqual(warnings, [])
+    await mount(app, { view: 'topicz' })
+    await frame.locator('[data-note=unknown]').waitFor()
+    await until('it warns', () => /there is no view 'topicz'.* topics,/.test(warnings.join()))
+  },
+)
+
+testMore('a toast can be read and closed while a dialog is open, and outlasts the dialog', async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'share' })
+  await page.evaluate(async () => {
+    const { toast } = await import(/** @type {any} */ ('/js/kit/toasts.js'))
+    toast('first', 'bad')
+  })
+  await page.click('.toast:has-text("first") button')
+  await goTo(page, 'cluster')
+  await page.evaluate(async () => (await import(/** @type {any} */ ('/js/kit/toasts.js'))).toast('third', 'bad'))
+  await closeDialogs(page)
+  await page.click('.toast:has-text("third") button')
+  await says(page, 'tabmq-toasts', /^(?!.*(first|third))/)
+})
+
+testMore('the header is slim, and has its entries, its switch and its settings in reach at every width', async (t) => {
   const site = await startSite(t)
   const page = await openPage(await openChromium(t), site, { view: 'play' })
   for (const language of ['en', 'ko'])
-    for (const width of [360, 639, 640, 1059, 1060, 1920]) {
+    for (const width of [360, 390, 779, 780, 1239, 1240, 1920]) {
       await page.setViewportSize({ width, height: 720 })
       if (await page.isVisible('.bar .more')) await page.click('.bar .more')
       await page.selectOption('select[name=lang]', language)
@@ -21,9 +164,14 @@ testMore('the header is slim, and has its five entries and its settings in reach
       const boxes = await page.$$eval('.bar :is(a, button, select)', (all) =>
         all.filter((one) => one.checkVisibility()).map((one) => one.getBoundingClientRect().toJSON()),
       )
-      assert.ok(boxes.length >= 11 && boxes.every(({ left, right }) => left >= 0 && right <= width), `${width} px`)
-      assert.ok((await page.locator('.bar').boundingBox()).height <= 52)
+      assert.ok(boxes.length >= 14 && boxes.every(({ left, right }) => left >= 0 && right <= width), `${width} px`)
+      assert.ok((await page.locator('.bar').boundingBox()).height <= (width < 780 ? 76 : 52))
       await page.keyboard.press('Escape')
+      const parts = await page.$$eval('.bar > *', (all) =>
+        all.filter((one) => one.checkVisibility()).map((one) => one.getBoundingClientRect().toJSON()),
+      )
+      const overlap = (a, b) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom
+      assert.ok(!parts.some((a) => parts.some((b) => overlap(a, b))), `${width} px, ${language}`)
     }
   assert.equal(await page.evaluate(() => getComputedStyle(document.querySelector('footer')).wordBreak), 'keep-all')
   await page.evaluate(() => document.documentElement.classList.add('presenting'))
@@ -55,15 +203,15 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { query: 'demo=off&lang=ko', view: 'share' })
+    const page = await openPage(browser, site, { query: 'demo=off&lang=ko', view: 'topics' })
     assert.equal(await page.getAttribute('html', 'lang'), 'ko')
-    await becomes(() => page.textContent('h1'), ko['nav.share'])
+    await becomes(() => page.textContent('h1'), ko['topics.title'])
     await page.selectOption('select[name=lang]', 'en')
-    await becomes(() => page.textContent('h1'), en['nav.share'])
+    await becomes(() => page.textContent('h1'), en['topics.title'])
     assert.equal(await page.getAttribute('html', 'lang'), 'en')
     await page.selectOption('select[name=lang]', 'ko')
-    await page.goto(`${site.url}/?demo=off#/share`)
-    await becomes(() => page.textContent('h1'), ko['nav.share'])
+    await page.goto(`${site.url}/?demo=off#/topics`)
+    await becomes(() => page.textContent('h1'), ko['topics.title'])
   },
 )
 
@@ -73,11 +221,17 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'share' })
+    const page = await openPage(browser, site, { view: 'topics' })
     await page.keyboard.press('Tab')
     assert.equal(await page.evaluate(() => document.activeElement.className), 'skip')
     await page.keyboard.press('Enter')
     assert.equal(await page.evaluate(() => document.activeElement.id), 'main')
+    await page.keyboard.press('Alt+Shift+Digit4')
+    await page.waitForSelector('tabmq-code')
+    await page.keyboard.press('Alt+Shift+Digit5')
+    await page.waitForSelector('dialog tabmq-share')
+    await page.keyboard.press('Escape')
+    await page.waitForSelector('dialog', { state: 'detached' })
     await page.keyboard.press('Alt+Shift+Digit3')
     await page.waitForSelector('tabmq-topics')
     assert.equal(new URL(page.url()).hash, '#/topics')
@@ -131,7 +285,7 @@ testMore(
       'transactions',
       'charts',
       'network',
-      'share',
+      'code',
     ]) {
       await goTo(page, view)
       await page.focus('main')

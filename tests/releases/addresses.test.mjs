@@ -36,7 +36,22 @@ const LIVE = [
   [await linkOf('3576a2af/files/lesson.link'), '#/lessons/own', 'h1:has-text("Mine")'],
   [await linkOf('3576a2af/files/script.link'), '#/lab?t=2000&script=', 'tabmq-lab [data-now="2000"]'],
   ['#/code', '#/code', '.cm-content'],
-  ['#/share', '#/share', '[data-do=export]'],
+  ['#/share', '#/share', 'dialog [data-do=export]'],
+  ['#/inspect', '#/topics', 'a[href="#/topics/orders"]'],
+  ['#/charts', '#/charts', 'tabmq-charts'],
+  ['#/network', '#/network', 'tabmq-network'],
+  ['#/play/orders', '#/play/orders', 'tabmq-play :text("two apples")'],
+  ['#/rabbitmq', '#/rabbitmq', 'tabmq-rabbitmq tabmq-queue-picture'],
+  ['#/rabbitmq/%2F', '#/rabbitmq/%2F', 'tabmq-rabbitmq :text("parcels")'],
+  ['#/queues', '#/queues', 'tabmq-queues a:has-text("parcels")'],
+  ['#/queues/parcels?vhost=%2F', '#/queues/parcels', 'tabmq-queues h1:has-text("parcels")'],
+  ['#/exchanges', '#/exchanges', 'tabmq-exchanges a:has-text("amq.topic")'],
+  ['#/exchanges/amq.topic?vhost=%2F', '#/exchanges/amq.topic', 'tabmq-exchanges h1:has-text("amq.topic")'],
+  ['#/code/rabbitmq', '#/code/rabbitmq', '.cm-content:has-text("amqplib")'],
+  ['#/activemq', '#/activemq', 'tabmq-activemq tabmq-queue-picture'],
+  ['#/destinations', '#/destinations', 'tabmq-destinations a:has-text("parcels")'],
+  ['#/destinations/parcels', '#/destinations/parcels', 'h1:has-text("parcels")'],
+  ['#/destinations/subscription%3A%2F%2Fann%2Fdaily', '#/', 'h1:has-text("daily")'],
 ]
 
 testMore('each released address leads to its subject, and Back leaves it', { timeout: 240_000 }, async (t) => {
@@ -47,6 +62,21 @@ testMore('each released address leads to its subject, and Back leaves it', { tim
     await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 3 }] })
     await kafka.producer().send({ topic: 'orders', messages: [{ partition: 2, value: 'two apples' }] })
     await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 2, offset: '1' }] })
+    const [{ server }, { Client }] = await Promise.all(
+      ['/js/queues/server.js', '/vendor/stompjs.js'].map((path) => import(path)),
+    )
+    const { webSocketFactory } = await import(String('/sdk/amqp.js'))
+    await server.api('PUT', 'queues/%2F/parcels', { durable: true })
+    const client = new Client({
+      webSocketFactory: webSocketFactory(server.queues),
+      connectHeaders: { 'client-id': 'ann' },
+    })
+    await new Promise((resolve) => {
+      client.onConnect = () =>
+        client.subscribe('/topic/news', () => {}, { 'activemq.subscriptionName': 'daily', receipt: '1' })
+      client.onUnhandledReceipt = resolve
+      client.activate()
+    })
   })
   for (const [released, own, subject] of LIVE)
     await t.test(released.slice(0, 50), async () => {

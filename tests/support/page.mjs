@@ -38,6 +38,8 @@ export const VIEWS = [
 ]
 /** The elements whose tag is not their view's name. */
 const TAGS = { network: ':is(tabmq-network, tabmq-kafka-cluster)', subscriptions: 'tabmq-jms-topics' }
+/** The selector of a view's element. @param {string} name */
+export const tagOf = (name) => TAGS[name] ?? `tabmq-${name}`
 
 /** Closes the dialogs, which make the header inert. @param {Page} page */
 export async function closeDialogs(page) {
@@ -84,7 +86,7 @@ export async function goTo(page, view) {
       await page.click('.inspect-tabs a[href="#/network"]')
     if (inspected) await page.locator(`.inspect-tabs a[href="#/${view}"]`).last().click()
   }
-  await page.waitForSelector(`main > ${TAGS[name] ?? `tabmq-${name}`}`)
+  await page.waitForSelector(`main > ${tagOf(name)}`)
 }
 
 /**

@@ -2,7 +2,7 @@
 import { option } from '../app.js'
 import { host } from '../host.js'
 import { home, route } from '../kit/router.js'
-import { playAddress } from './broker.js'
+import { pathOf, playAddress } from './broker.js'
 import { ENTRIES, ROUTES } from './routes.js'
 
 /** Under this key of sessionStorage, the devtools keep their view for this cluster and this `view` option. */
@@ -13,6 +13,16 @@ const replace = (hash) => history.replaceState(history.state, '', hash)
 
 /** True if the page shows an app's cluster, and is to open on its traffic. */
 export const opensOnTraffic = () => Boolean(option('join') || host?.lease) && /^#?\/?$/.test(location.hash)
+
+/** Puts the Traffic of the broker that the app uses into the address. The cluster must be open. */
+export async function goToTraffic() {
+  const { brokerInUse, followApp } = await import('../views/traffic/first-view.js')
+  const broker = await brokerInUse()
+  // The user may have chosen a view meanwhile.
+  if (!opensOnTraffic()) return
+  replace(`#/${pathOf('traffic', broker)}`)
+  followApp()
+}
 
 /** Called once, before the first view is shown. */
 export function restoreView() {

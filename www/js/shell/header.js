@@ -7,7 +7,7 @@ import { addKey, listenForKeys, showKeys } from '../kit/keys.js'
 import { home, navigate } from '../kit/router.js'
 import { THEMES, chooseLanguage, chooseTheme, theme } from '../kit/settings.js'
 import { View } from '../kit/view.js'
-import { BROKERS, BROKER_NAMES, broker, onBroker, pathOf, playAddress } from './broker.js'
+import { BROKERS, BROKER_NAMES, pathOf, playAddress } from './broker.js'
 import { showCluster, showShare } from './dialogs.js'
 import { ENTRIES, ROUTES, TABS } from './routes.js'
 
@@ -36,13 +36,14 @@ function docsLink() {
 }
 
 class Header extends View {
-  static properties = { shown: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
+  static properties = { shown: {}, broker: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
   /** Each broker's Inspect opens at the view at which it was left. @type {Partial<Record<Broker, string>>} */
   #inspected = {}
 
   constructor() {
     super()
     /** The name of the view. */ this.shown = ''
+    /** @type {Broker} */ this.broker = 'kafka'
     this.hasFailed = false
     /** @type {number | null} */ this.readyMs = null
   }
@@ -50,7 +51,6 @@ class Header extends View {
   connectedCallback() {
     super.connectedCallback()
     listenForKeys()
-    this.own(onBroker(() => this.requestUpdate()))
     const keys = [
       ...ENTRIES.map((entry, index) => ({
         key: String(index + 1),
@@ -66,7 +66,8 @@ class Header extends View {
 
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
-    if (TABS[broker()].some(({ views }) => views.includes(this.shown))) this.#inspected[broker()] = this.shown
+    const path = this.shown === 'traffic' ? pathOf('traffic', this.broker) : this.shown
+    if (TABS[this.broker].some(({ views }) => views.includes(path))) this.#inspected[this.broker] = path
     if (changed.has('readyMs') && this.readyMs !== null)
       this.own(app.store.watch(['page', 'brokers'], () => this.requestUpdate()))
   }
@@ -157,23 +158,27 @@ class Header extends View {
 
   #switch() {
     const link = (/** @type {Broker} */ one) =>
-      html`<a href=${this.#counterpart(one)} data-switch=${one} aria-current=${one === broker() ? 'true' : nothing}
+      html`<a href=${this.#counterpart(one)} data-switch=${one} aria-current=${one === this.broker ? 'true' : nothing}
         >${BROKER_NAMES[one]}</a
       >`
     return html`<nav class="broker-switch" aria-label=${t('shell.broker')}>${BROKERS.map(link)}</nav>`
   }
 
-  /** The address that shows the same entry for another broker. @param {Broker} other */
+  /** The address that shows the same entry for another broker. In Inspect, Traffic stays Traffic, and a list stays a list. @param {Broker} other */
   #counterpart(other) {
-    return this.#address(ROUTES.get(this.shown)?.entry ?? 'play', other)
+    const entry = ROUTES.get(this.shown)?.entry ?? 'play'
+    if (entry !== 'inspect') return this.#address(entry, other)
+    const [traffic, first] = TABS[other].map(({ views }) => views[0])
+    const last = this.#inspected[other] ?? traffic
+    return `#/${this.shown === 'traffic' ? traffic : last === traffic ? first : last}`
   }
 
   #nextBroker() {
-    if (this.#hasSwitch) navigate(this.#counterpart(BROKERS[(BROKERS.indexOf(broker()) + 1) % BROKERS.length]))
+    if (this.#hasSwitch) navigate(this.#counterpart(BROKERS[(BROKERS.indexOf(this.broker) + 1) % BROKERS.length]))
   }
 
   /** @param {string} entry @param {Broker} of */
-  #address(entry, of = broker()) {
+  #address(entry, of = this.broker) {
     if (entry === 'inspect') return `#/${this.#inspected[of] ?? TABS[of][0].views[0]}`
     return `#/${entry === 'play' || entry === 'code' ? pathOf(entry, of) : entry}`
   }

@@ -51,6 +51,12 @@ export const ROUTES = new Map(
     learn,
     lessons: learn,
     lab: { ...learn, tag: 'tabmq-lab', load: () => import('../views/lab/lab.js') },
+    traffic: {
+      entry: 'inspect',
+      broker: 'each',
+      tag: 'tabmq-traffic',
+      load: () => import('../views/traffic/traffic.js'),
+    },
     topics: { entry: 'inspect', tag: 'tabmq-topics', load: () => import('../views/topics/topics.js') },
     records: { entry: 'inspect', tag: 'tabmq-records', load: () => import('../views/records/records.js') },
     groups: { entry: 'inspect', tag: 'tabmq-groups', load: () => import('../views/groups/groups.js') },
@@ -98,16 +104,21 @@ export const ROUTES = new Map(
  */
 export const TABS = {
   kafka: [
+    { label: 'nav.traffic', views: ['traffic'] },
     { label: 'nav.topics', views: ['topics'] },
     { label: 'nav.records', views: ['records'] },
     { label: 'nav.groups', views: ['groups'] },
     { label: 'nav.cluster', views: ['network', 'charts', 'transactions'] },
   ],
   rabbitmq: [
+    { label: 'nav.traffic', views: ['traffic/rabbitmq'] },
     { label: 'nav.queues', views: ['queues'] },
     { label: 'nav.exchanges', views: ['exchanges'] },
   ],
-  activemq: [{ label: 'nav.queues', views: ['destinations'] }],
+  activemq: [
+    { label: 'nav.traffic', views: ['traffic/activemq'] },
+    { label: 'nav.queues', views: ['destinations'] },
+  ],
 }
 
 /** The broker that an address names; undefined for the course. @param {ViewRoute} view @param {string} param */

@@ -14,7 +14,7 @@ import { showShare } from './dialogs.js'
 import './elsewhere.js'
 import { embed } from './embedded.js'
 import './failure.js'
-import { rememberView, restoreView } from './first-view.js'
+import { goToTraffic, opensOnTraffic, rememberView, restoreView } from './first-view.js'
 import './full-storage.js'
 import './header.js'
 import { inspectTabs } from './inspect-tabs.js'
@@ -85,7 +85,12 @@ export class Shell extends View {
       <p>${option('pipe') ? t('kafka.opening') : t('shell.opening')}</p>
     </div>`
     return html`<a class="skip" href="#main" @click=${this.#focusView}>${t('shell.skip')}</a>
-      <tabmq-header .shown=${this.#shown} .hasFailed=${Boolean(this.failure)} .readyMs=${this.readyMs}></tabmq-header>
+      <tabmq-header
+        .shown=${this.#shown}
+        .broker=${broker()}
+        .hasFailed=${Boolean(this.failure)}
+        .readyMs=${this.readyMs}
+      ></tabmq-header>
       ${here?.entry === 'inspect' ? inspectTabs(this.#shown) : ''}
       ${here?.entry === 'play' && here.fills && app.isPlayground ? html`<p class="tagline">${t('shell.tagline')}</p>` : ''}
       <main id="main" tabindex="-1" class=${here?.fills ? 'fills' : ''}>
@@ -117,6 +122,10 @@ export class Shell extends View {
 
   /** Shows the view that the address names. @param {boolean} focus */
   async #show(focus) {
+    if (opensOnTraffic()) {
+      if (this.readyMs === null) return this.#needCluster()
+      await goToTraffic()
+    }
     // Replaced, not added: Back must not return to an address that leads forward again.
     if (ownHash() !== location.hash) history.replaceState(history.state, '', ownHash())
     const asked = route().name

@@ -13,7 +13,7 @@ export default {
   'groups.kindText.consumer':
     '파티션마다 읽는 멤버가 하나입니다. 멤버가 들어오거나 나가면 코디네이터가 옮겨야 할 파티션만 옮기고, 나머지는 계속 읽습니다.',
   'groups.kindText.share':
-    '멤버들이 작업 대기열처럼 레코드를 하나씩 가져갑니다. 멤버가 파티션보다 많아도 되고, 끝내지 못한 작업은 다른 멤버에게 갑니다.',
+    '멤버들이 작업 큐처럼 레코드를 하나씩 가져갑니다. 멤버가 파티션보다 많아도 되고, 끝내지 못한 작업은 다른 멤버에게 갑니다.',
   'groups.ownFacts': '정보',
   'groups.ofGeneration': '세대 {generation}',
   'groups.ofEpoch': '에포크 {generation}',

@@ -6,35 +6,21 @@ export const SNIPPETS = [
   {
     id: 'produce',
     code: `// Records of one key go into one partition, in order.
+const topic = 'shop'
 const admin = kafka.admin()
-await admin
-  .createTopics({
-    topics: [{ topic: 'shop', numPartitions: 3 }]
-  })
-  .catch((error) => console.log(error.message))
+await admin.createTopics({
+  topics: [{ topic, numPartitions: 3 }]
+})
 
 const producer = kafka.producer()
-let n = 0
-for (const guest of [
-  'ann',
-  'bob',
-  'ann',
-  'chloé',
-  'ann'
-]) {
-  const [{ partition, baseOffset }] = await producer.send(
-    {
-      topic: 'shop',
-      messages: [{ key: guest, value: guest + '-' + ++n }]
-    }
-  )
-  console.log(
-    guest,
-    '-> partition',
-    partition,
-    'offset',
-    baseOffset
-  )
+const guests = ['ann', 'bob', 'ann', 'chloé', 'ann']
+for (const [n, key] of guests.entries()) {
+  const [sent] = await producer.send({
+    topic,
+    messages: [{ key, value: key + '-' + n }]
+  })
+  console.log(key, '-> partition', sent.partition,
+    'offset', sent.baseOffset)
   await sleep(500)
 }
 await producer.disconnect()
@@ -46,11 +32,9 @@ await admin.disconnect()
     code: `// Two members share the partitions of a topic. Stop
 // disconnects both.
 const admin = kafka.admin()
-await admin
-  .createTopics({
-    topics: [{ topic: 'shop', numPartitions: 3 }]
-  })
-  .catch((error) => console.log(error.message))
+await admin.createTopics({
+  topics: [{ topic: 'shop', numPartitions: 3 }]
+}).catch((error) => console.log(error.message))
 
 for (const name of ['reader-a', 'reader-b']) {
   const consumer = new Kafka({ clientId: name }).consumer(
@@ -65,14 +49,8 @@ for (const name of ['reader-a', 'reader-b']) {
   })
   consumer.run({
     eachMessage: async ({ partition, message }) =>
-      console.log(
-        name,
-        'partition',
-        partition,
-        '@',
-        message.offset,
-        text(message.value)
-      )
+      console.log(name, 'partition', partition, '@',
+        message.offset, text(message.value))
   })
 }
 
@@ -95,20 +73,18 @@ setInterval(
     code: `// acks=all waits for the in-sync replicas, and
 // min.insync.replicas says how many there must be.
 const admin = kafka.admin()
-await admin
-  .createTopics({
-    topics: [
-      {
-        topic: 'strict',
-        numPartitions: 1,
-        replicationFactor: 3,
-        configEntries: [
-          { name: 'min.insync.replicas', value: '3' }
-        ]
-      }
-    ]
-  })
-  .catch((error) => console.log(error.message))
+await admin.createTopics({
+  topics: [
+    {
+      topic: 'strict',
+      numPartitions: 1,
+      replicationFactor: 3,
+      configEntries: [
+        { name: 'min.insync.replicas', value: '3' }
+      ]
+    }
+  ]
+}).catch((error) => console.log(error.message))
 
 const producer = kafka.producer({ deliveryTimeout: 8000 })
 const send = async (acks) => {
@@ -119,13 +95,8 @@ const send = async (acks) => {
       acks,
       messages: [{ value: 'acks=' + acks }]
     })
-    console.log(
-      'acks',
-      acks,
-      'acked after',
-      Date.now() - begun,
-      'ms'
-    )
+    console.log('acks', acks, 'acked after',
+      Date.now() - begun, 'ms')
   } catch (error) {
     console.warn('acks', acks, 'refused:', error.message)
   }
@@ -140,11 +111,8 @@ const {
   ]
 } = await admin.fetchTopicMetadata({ topics: ['strict'] })
 const follower = replicas.find((id) => id !== leader)
-console.log(
-  'broker',
-  follower,
-  'is killed: two in-sync replicas are left'
-)
+console.log('broker', follower,
+  'is killed: two in-sync replicas are left')
 await cluster.kill(follower)
 await sleep(4000)
 await send(1)
@@ -176,11 +144,8 @@ let killed = 0
 for (let n = 0; n < 200 && !signal.aborted; n++) {
   if (n === 100) {
     killed = await leaderOf()
-    console.warn(
-      'broker',
-      killed,
-      'leads and is killed now'
-    )
+    console.warn('broker', killed,
+      'leads and is killed now')
     await cluster.kill(killed)
   }
   await producer.send({
@@ -189,13 +154,8 @@ for (let n = 0; n < 200 && !signal.aborted; n++) {
   })
 }
 const [{ high }] = await admin.fetchTopicOffsets(topic)
-console.log(
-  '200 sent,',
-  high,
-  'in the log; broker',
-  await leaderOf(),
-  'leads'
-)
+console.log('200 sent,', high, 'in the log; broker',
+  await leaderOf(), 'leads')
 await cluster.start(killed)
 await producer.disconnect()
 await admin.disconnect()
@@ -227,12 +187,8 @@ await consumer.subscribe({
 let again = false
 await consumer.run({
   eachMessage: async ({ partition, message }) => {
-    console.log(
-      again ? 'again' : 'first',
-      '@',
-      message.offset,
-      text(message.value)
-    )
+    console.log(again ? 'again' : 'first', '@',
+      message.offset, text(message.value))
     if (Number(message.offset) === high - 1 && !again) {
       again = true
       consumer.seek({
@@ -263,24 +219,16 @@ await consumer.run({
 const admin = kafka.admin()
 const { brokers, controller, clusterId } =
   await admin.describeCluster()
-console.log(
-  'cluster',
-  clusterId,
-  '- controller',
-  controller,
-  '- brokers',
-  brokers.map(({ nodeId }) => nodeId).join(', ')
-)
+console.log('cluster', clusterId, '- controller',
+  controller, '- brokers',
+  brokers.map(({ nodeId }) => nodeId).join(', '))
 
 const { topics } = await admin.fetchTopicMetadata()
 for (const { name, partitions } of topics) {
-  console.log(
-    name,
-    '- leaders',
+  console.log(name, '- leaders',
     partitions.map(({ leader }) => leader).join(' '),
     '- in sync',
-    partitions.map(({ isr }) => isr.join('+')).join(' ')
-  )
+    partitions.map(({ isr }) => isr.join('+')).join(' '))
 }
 
 for (const { groupId, protocolType } of (

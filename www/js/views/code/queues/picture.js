@@ -1,10 +1,12 @@
-// The picture of queues beside the editor. It only watches: unlike Play, it starts no clients and creates nothing.
+// The picture of queues beside the editor. It only watches: unlike Play, it has no controls and creates no example.
 import { html } from 'lit'
 import { app } from '../../../app.js'
 import { t } from '../../../i18n/index.js'
 import { emptyState } from '../../../kit/parts.js'
 import { View } from '../../../kit/view.js'
 import { Poll } from '../../../queues/poll.js'
+import { withoutOtherBrokers } from '../../../queues/scenes.js'
+import { traffic } from '../../../queues/traffic.js'
 import { path, server } from '../../../queues/server.js'
 import '../../picture/queues/picture.js'
 import { serverNotice, withoutValue } from '../../queues/common.js'
@@ -43,6 +45,8 @@ class ProgramPicture extends View {
   connectedCallback() {
     super.connectedCallback()
     this.own(() => this.#trace())
+    // Keeps the history of the messages in the picture.
+    this.own(traffic.watch(() => {}))
   }
 
   /** @returns {Promise<Scene>} */
@@ -78,8 +82,9 @@ class ProgramPicture extends View {
   #narrowed(scene) {
     const own = new Set(scene.connections.filter(({ name }) => name === CONNECTION).map(({ id }) => id))
     for (const { connection, queue } of scene.consumers) if (own.has(connection)) this.#used.add(queue)
+    const ofBroker = new Set((this.isJms ? scene : withoutOtherBrokers(scene, this.vhost)).queues)
     const queues = scene.queues.filter(
-      ({ name, type }) => this.#used.has(name) || (type !== 'stream' && !this.#older.has(name)),
+      (queue) => this.#used.has(queue.name) || (ofBroker.has(queue) && !this.#older.has(queue.name)),
     )
     const names = new Set(queues.map(({ name }) => name))
     const bindings = scene.bindings.filter((one) => one.destination_type !== 'queue' || names.has(one.destination))

@@ -8,40 +8,32 @@ export const SNIPPETS = [
 // prefetch of 1, the faster one gets more.
 import amqp from 'amqplib'
 
-const connection = await amqp.connect('amqp://localhost')
+const url = 'amqp://localhost'
+const connection = await amqp.connect(url)
 const channel = await connection.createConfirmChannel()
 await channel.assertQueue('tasks', { durable: true })
 
 let left = 8
-for (const [name, ms] of [
-  ['fast', 600],
-  ['slow', 1800]
-]) {
+async function startWorker(name, ms) {
   const worker = await connection.createChannel()
   await worker.prefetch(1)
-  await worker.consume(
-    'tasks',
-    (message) =>
-      setTimeout(async () => {
-        console.log(
-          name,
-          'finished',
-          message.content.toString()
-        )
-        worker.ack(message)
-        if (--left === 0) {
-          await worker.close()
-          await connection.close()
-        }
-      }, ms),
-    { consumerTag: name }
-  )
+  await worker.consume('tasks', async (message) => {
+    await sleep(ms)
+    console.log(name, 'finished', message.content)
+    worker.ack(message)
+    if (--left > 0) return
+    await worker.close()
+    await connection.close()
+  }, { consumerTag: name })
 }
+await startWorker('fast', 600)
+await startWorker('slow', 1800)
 
-for (let n = 1; n <= 8; n++)
-  channel.sendToQueue('tasks', Buffer.from('task ' + n), {
-    persistent: true
-  })
+const options = { persistent: true }
+for (let n = 1; n <= 8; n++) {
+  const body = Buffer.from('task ' + n)
+  channel.sendToQueue('tasks', body, options)
+}
 await channel.waitForConfirms()
 console.log('8 tasks are confirmed')
 `,
@@ -67,12 +59,8 @@ for (const [queue, key] of Object.entries(bindings)) {
 channel.on('return', ({ fields }) =>
   console.warn('no route for', fields.routingKey)
 )
-for (const key of [
-  'payment.error',
-  'payment.card.ok',
-  'login.error',
-  'login.ok'
-]) {
+for (const key of ['payment.error', 'payment.card.ok',
+  'login.error', 'login.ok']) {
   await sleep(600)
   channel.publish(
     'logs',
@@ -121,11 +109,8 @@ await channel.consume(
       1 +
       (deaths.find(({ reason }) => reason === 'rejected')
         ?.count ?? 0)
-    console.log(
-      'attempt',
-      attempt,
-      attempt < 3 ? 'fails' : 'succeeds'
-    )
+    console.log('attempt', attempt,
+      attempt < 3 ? 'fails' : 'succeeds')
     if (attempt < 3) return channel.reject(message, false)
     channel.ack(message)
     await channel.close()
@@ -169,11 +154,8 @@ await client.basicConsume(
   'amq.rabbitmq.reply-to',
   { noAck: true },
   (reply) => {
-    console.log(
-      reply.properties.correlationId,
-      'squared is',
-      reply.bodyString()
-    )
+    console.log(reply.properties.correlationId,
+      'squared is', reply.bodyString())
     if (--left === 0) connection.close()
   }
 )
@@ -223,11 +205,9 @@ await channel.basicConsume(
     args: { 'x-stream-offset': 'first' }
   },
   async (message) => {
-    console.log(
-      'offset',
+    console.log('offset',
       message.properties.headers['x-stream-offset'],
-      message.bodyString()
-    )
+      message.bodyString())
     await message.ack()
     if (message.bodyString() === 'three')
       await connection.close()

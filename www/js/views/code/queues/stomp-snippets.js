@@ -22,29 +22,25 @@ export const SNIPPETS = [
 // prefetch of 1, the faster one gets more.
 ${CONNECT}
 
-const clients = await Promise.all(
-  ['boss', 'fast', 'slow'].map(connect)
-)
+const names = ['boss', 'fast', 'slow']
+const clients = await Promise.all(names.map(connect))
 const [boss, fast, slow] = clients
+
 let left = 8
-for (const [worker, name, ms] of [
-  [fast, 'fast', 600],
-  [slow, 'slow', 1800]
-])
-  worker.subscribe(
-    '/queue/jobs',
-    async (message) => {
-      await sleep(ms)
-      console.log(name, 'finished', message.body)
-      message.ack()
-      if (--left === 0)
-        clients.forEach((client) => client.deactivate())
-    },
-    {
-      ack: 'client-individual',
-      'activemq.prefetchSize': '1'
-    }
-  )
+function startWorker(client, name, ms) {
+  client.subscribe('/queue/jobs', async (message) => {
+    await sleep(ms)
+    console.log(name, 'finished', message.body)
+    message.ack()
+    if (--left > 0) return
+    for (const one of clients) one.deactivate()
+  }, {
+    ack: 'client-individual',
+    'activemq.prefetchSize': '1'
+  })
+}
+startWorker(fast, 'fast', 600)
+startWorker(slow, 'slow', 1800)
 
 for (let n = 1; n <= 8; n++)
   boss.publish({
@@ -60,9 +56,8 @@ for (let n = 1; n <= 8; n++)
 // messages that match its selector.
 ${CONNECT}
 
-const clients = await Promise.all(
-  ['shop', 'audit', 'manager'].map(connect)
-)
+const names = ['shop', 'audit', 'manager']
+const clients = await Promise.all(names.map(connect))
 const [shop, audit, manager] = clients
 audit.subscribe('/topic/sales', ({ body }) =>
   console.log('audit got', body)
@@ -73,12 +68,8 @@ manager.subscribe(
   { selector: 'price > 100' }
 )
 
-for (const [body, price] of [
-  ['a pen', '3'],
-  ['a desk', '250'],
-  ['a mug', '8'],
-  ['a lamp', '120']
-]) {
+for (const [body, price] of [['a pen', '3'],
+  ['a desk', '250'], ['a mug', '8'], ['a lamp', '120']]) {
   await sleep(700)
   shop.publish({
     destination: '/topic/sales',
@@ -139,25 +130,17 @@ for (const client of [reader, editor])
 // consumer, so each table's dishes stay in order.
 ${CONNECT}
 
-const clients = await Promise.all(
-  ['kitchen', 'ann', 'bob'].map(connect)
-)
+const names = ['kitchen', 'ann', 'bob']
+const clients = await Promise.all(names.map(connect))
 const [kitchen, ann, bob] = clients
 let left = 6
-for (const [waiter, name] of [
-  [ann, 'ann'],
-  [bob, 'bob']
-])
+for (const [waiter, name] of [[ann, 'ann'],
+  [bob, 'bob']])
   waiter.subscribe(
     '/queue/dishes',
     ({ headers, body }) => {
-      console.log(
-        name,
-        'serves',
-        body,
-        'at',
-        headers.JMSXGroupID
-      )
+      console.log(name, 'serves', body, 'at',
+        headers.JMSXGroupID)
       if (--left === 0)
         clients.forEach((client) => client.deactivate())
     }
@@ -180,9 +163,8 @@ for (const body of ['soup', 'pasta', 'cake'])
 // the reply repeats the request's correlation-id.
 ${CONNECT}
 
-const clients = await Promise.all(
-  ['server', 'caller'].map(connect)
-)
+const names = ['server', 'caller']
+const clients = await Promise.all(names.map(connect))
 const [server, caller] = clients
 server.subscribe('/queue/cube', ({ headers, body }) =>
   server.publish({
@@ -198,11 +180,8 @@ let left = 3
 caller.subscribe(
   '/temp-queue/replies',
   ({ headers, body }) => {
-    console.log(
-      headers['correlation-id'],
-      'cubed is',
-      body
-    )
+    console.log(headers['correlation-id'], 'cubed is',
+      body)
     if (--left === 0)
       clients.forEach((client) => client.deactivate())
   }
