@@ -12,7 +12,7 @@ const SHOP = [
   { at: 100, do: 'producer', client: 'shop', topic: 'tickets', keys: ['ann', 'bob', 'eve'], count: 6 },
   { at: 100, do: 'consumer', client: 'ann', topic: 'tickets', group: 'billing' },
 ]
-const address = (time, commands) => `#/lab?t=${time}&script=${pack(JSON.stringify({ version: 1, commands }))}`
+const address = (time, commands, version = 1) => `#/lab?t=${time}&script=${pack(JSON.stringify({ version, commands }))}`
 
 async function openLab(t, time, commands) {
   const page = await (
@@ -135,6 +135,73 @@ testMore("the ledger's headline is the worst thing that happened, and names whos
     await says(page, `.ledger-verdict.${tone}`, words)
     assert.equal(await page.locator('[data-row=tickets]').count(), 0, "the topic's row repeats the producer's")
   }
+})
+
+/** The messages that can be seen, as one reads them. */
+const inReadingOrder = (page, selector) =>
+  page.locator(selector).evaluateAll((all) =>
+    all
+      .filter((one) => one.checkVisibility())
+      .map((one) => ({ box: one.getBoundingClientRect(), text: one.textContent.trim() }))
+      .sort((a, b) => Math.round((a.box.y - b.box.y) / 10) || a.box.x - b.box.x)
+      .map(({ text }) => text),
+  )
+
+test('messages run from left to right in both pictures, and each opens by mouse and by keyboard', async (t) => {
+  const page = await openLab(t, 5000, [{ ...SHOP[0], partitions: 1 }, { ...SHOP[1], count: 4 }, SHOP[2]])
+  await page.evaluate(() => {
+    globalThis.opened = []
+    document.addEventListener('open-message', (event) => globalThis.opened.push(Reflect.get(event, 'detail')), true)
+  })
+  const lastOpened = () => page.evaluate(() => globalThis.opened.at(-1))
+  const focused = () => page.evaluate(() => document.activeElement.textContent.trim())
+  for (const selector of ['.pic-cell', '.pic-received li'])
+    await becomes(() => inReadingOrder(page, selector), ['#1', '#2', '#3', '#4'])
+  await page.click('.pic-cell:has-text("#2")')
+  const { topic, partition, offset, record } = await lastOpened()
+  assert.deepEqual([topic, partition, offset], ['tickets', 0, 1])
+  await page.click('.pic-received >> text=#2')
+  assert.deepEqual([(await lastOpened()).record, await page.evaluate(() => globalThis.opened.length)], [record, 2])
+
+  const commands = [
+    { do: 'exchange', exchange: 'payment.events', type: 'fanout' },
+    { do: 'queue', queue: 'printing', ttlMs: 60_000 },
+    { do: 'queue', queue: 'unused' },
+    { do: 'bind', exchange: 'payment.events', queue: 'printing' },
+    { do: 'publisher', client: 'shop', exchange: 'payment.events', count: 30, everyMs: 10 },
+    { do: 'worker', client: 'printer', queue: 'printing', workMs: 2000, prefetch: 1 },
+    { at: 6000, do: 'crashQueueServer' },
+    { at: 6100, do: 'crashClient', client: 'printer' },
+    { at: 6500, do: 'startQueueServer' },
+  ]
+  await visit(page, address(5500, commands, 2))
+  await reaches(page, 5500)
+  const [waiting, atPrinter] = ['[data-node="queue:printing"] li', '.qp-consumer li']
+  await becomes(() => inReadingOrder(page, atPrinter), ['✓ #1', '✓ #2', '#3'])
+  assert.deepEqual((await inReadingOrder(page, waiting)).slice(0, 3), ['#4', '#5', '#6'])
+  await says(page, '[data-node="queue:printing"]', /27 ready.*TTL 1 min/)
+  assert.doesNotMatch(await page.textContent('.qp-groups'), /\b0 |no key/)
+
+  await t.test('the messages are one stop for Tab, and none that is cut off takes the focus', async () => {
+    assert.equal(await page.locator('[data-message]:visible:not([tabindex="-1"])').count(), 1)
+    await page.focus('[data-node="queue:printing"] .pic-head')
+    for (const key of ['ArrowRight', 'ArrowRight']) await page.keyboard.press(key)
+    assert.equal(await focused(), '#5')
+    await page.keyboard.press('End')
+    assert.equal(await focused(), '#3')
+    await page.keyboard.press('Enter')
+    const { queue, text } = await lastOpened()
+    assert.deepEqual([queue, text], ['printing', '#3'])
+    const isCutOff = (list) => list.scrollHeight > list.clientHeight + 2
+    await becomes(() => page.locator('[data-node="queue:printing"] ol').evaluate(isCutOff), false)
+  })
+
+  await t.test('a restart of the server marks no message that nobody has had', async () => {
+    await visit(page, address(12_000, commands, 2))
+    await reaches(page, 12_000)
+    await says(page, '[data-node="queue:printing"] ol', /#3 #4 #5/)
+    assert.doesNotMatch(await page.textContent('[data-node="queue:printing"] ol'), /↻ #(?!3\b)/)
+  })
 })
 
 test("while the clock runs, a record's legs are drawn in turn, and each place shows it after its chip", () => {

@@ -6,6 +6,7 @@ export default {
   'queues.say.unconfirmed': '충분한 브로커가 저장할 수 있게 되면 큐 서버가 발행을 확인합니다.',
   'queues.say.refused': '큐 서버가 “{text}”{을/를} 받지 않았습니다.',
   'queues.say.failed': '“{text}”의 발행 확인을 받기 전에 연결이 끊겨서, 저장되었는지 알 수 없습니다.',
+  'queues.say.theQueue': '{name} 큐',
   'queues.say.routed': '{exchange} 익스체인지가 “{text}”{을/를} {queues}에 넣었습니다.',
   'queues.say.routedByDefault': '기본 익스체인지가 “{text}”{을/를} {queues}에 넣었습니다.',
   'queues.say.unroutable.key':

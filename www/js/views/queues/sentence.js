@@ -58,7 +58,7 @@ export class Sentence {
   /** Differs after each step of the followed message. */ version = 0
 
   /** @param {Stage} stage */
-  constructor(stage = { drawn: EMPTY_SCENE, scene: EMPTY_SCENE, isConnected: false }) {
+  constructor(stage) {
     this.stage = stage
     /** The scene of the last drawing. */ this.scene = EMPTY_SCENE
     let [wasUp, hasRun] = [server.isUp, server.isUp]
@@ -70,8 +70,8 @@ export class Sentence {
     })
   }
 
-  /** Says something that follows no message. @param {(() => unknown) | null} text @param {unknown} [_messages] */
-  begin(text, _messages) {
+  /** Says something that follows no message. @param {(() => unknown) | null} text */
+  begin(text) {
     this.#subject = text && (() => [text()])
     this.#own = this.#followed = this.#origin = null
     this.version++
@@ -117,8 +117,8 @@ export class Sentence {
     this.#unrouted = this.#unrouted.filter(({ state }) => state === 'unconfirmed')
   }
 
-  /** @param {TraceEvent} event @param {number | undefined} producer the user's connection @param {unknown} [_nameOf] */
-  hear(event, producer, _nameOf) {
+  /** @param {TraceEvent} event @param {number | undefined} producer the user's connection */
+  hear(event, producer) {
     const followed = this.#followed
     if (event.type !== 'routed') {
       if (event.message !== followed?.id) return
@@ -170,6 +170,8 @@ export class Sentence {
   /** Where the user's message went. @param {Routed} routed @param {unknown} text */
   ofRoute({ routingKey: key, exchanges: [exchange = ''], queues }, text) {
     const params = { text, key: clipped(key, TEXT_MAX), exchange, ...this.names(queues) }
+    // “hello” may well go to a queue of that name.
+    if (params.queues === queues[0]) params.queues = t('queues.say.theQueue', { name: queues[0] })
     if (queues.length) return rich(exchange ? 'queues.say.routed' : 'queues.say.routedByDefault', params)
     const isDelayed = this.scene.exchanges.some(({ name, type }) => name === exchange && type === 'x-delayed-message')
     return rich(`queues.say.unroutable.${isDelayed ? 'delayed' : whyUnroutable(this.scene, exchange)}`, params)

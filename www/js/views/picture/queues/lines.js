@@ -24,8 +24,11 @@ export function measure(picture, layer) {
     if (!box) return undefined
     // Lines meet in the middle of a binding that is only a dot.
     const inset = card?.matches('.qp:not(.large, .narrow) .qp-key.all') ? box.width / 2 : 0
+    const isPointed = card?.matches('.qp-producer, .qp-exchange')
     const { x, y, width, height } = box
-    return Object.assign(new DOMRect(x - origin.x + inset, y - origin.y, width - 2 * inset, height), { band })
+    return Object.assign(new DOMRect(x - origin.x + inset, y - origin.y, width - 2 * inset, height), {
+      band: isPointed ? Infinity : band,
+    })
   }
 }
 

@@ -7,7 +7,7 @@ import { t } from '../../../i18n/index.js'
  * @typedef {import('./types.js').Consumer} Consumer
  */
 
-const GENERATED_QUEUE = /^(amq\.gen-|amq\.rabbitmq\.reply-to|temp-queue:|ID:)/
+const GENERATED_QUEUE = /^(amq\.gen-|amq\.rabbitmq\.reply-to|temp-queue:|temporary:|ID:)/
 const GENERATED_CLIENT = /^(amq\.ctag-|ctag\d|ID:|tabmq-page\.|stomp-|sub-\d|\d+$)/
 
 /** @param {string} name */
@@ -30,6 +30,7 @@ export function queueLabel(scene, queue) {
   const { subscription } = scene.queues.find(({ name }) => name === queue) ?? {}
   if (subscription?.name && subscription.name !== subscription.client_id) return subscription.name
   const [reader, other] = scene.consumers.filter((one) => one.queue === queue)
+  if (reader?.isCaller) return t('queues.replyQueue')
   const name = (reader && !other && consumerName(scene, reader)) || givenName(subscription?.client_id)
   if (name) return t(isSubscription ? 'queues.subscriptionOf' : 'queues.queueOf', { name })
   return isSubscription ? t('queues.aSubscription') : t('queues.temporaryQueue', { id: queue.slice(-4) })

@@ -32,8 +32,8 @@ await addTexts('queues')
 
 /** With more queues than these, the cards are smaller, and there is a filter. */
 const FEW_QUEUES = 6
-/** Up to this height, in em, a picture is sparse. */
-const SPARSE_EM = 15
+/** Up to the first height, in em, a picture is sparse. It is then drawn with the second. */
+const [SPARSE_EM, SPARSE_DRAWN_EM] = [15, 26]
 /** The most consumers that are drawn beside one queue. */
 export const CONSUMERS_MAX = 6
 /** The most events of one batch that are flown. */
@@ -141,9 +141,11 @@ export class QueuePicture extends View {
     return Math.max(this.#queues.length, this.#layout.groups.length) > FEW_QUEUES
   }
 
-  /** True if so little is drawn that the cards have room to be higher. */
+  /** True if Play has only one row to draw, whose cards can then be higher. */
   get #isSparse() {
-    return !this.#isNarrow && this.#height() <= SPARSE_EM
+    const isPlay = this.producers.some(({ content }) => content)
+    const isOneRow = this.#layout.groups.length === 1 && this.scene.queues.length <= 1
+    return isPlay && isOneRow && !this.#isNarrow && this.#height() <= SPARSE_EM
   }
 
   get #selected() {
@@ -195,7 +197,7 @@ export class QueuePicture extends View {
       html`<div class="pic-title qp-of-${column}">${term(column, text)}${controls}</div>`
     return html`<div
       class="pic qp ${this.#isLarge ? 'large' : ''} ${this.#isNarrow ? 'narrow' : ''} ${jms ? 'jms' : ''} ${this.#isSparse ? 'sparse' : ''}"
-      ${css({ '--height': String(this.#height()) })}
+      ${css({ '--height': String(this.#isSparse ? SPARSE_DRAWN_EM : this.#height()) })}
     >
       <svg class="pic-lines" aria-hidden="true"></svg>
       <div class="pic-title qp-of-producer">${t('picture.producers')}</div>
@@ -231,6 +233,7 @@ export class QueuePicture extends View {
             </div>`,
         )}
       </div>
+      ${this.#roles()}
       <div class="qp-foot">${parts.journal?.()}</div>
       <div class="pic-flights" aria-hidden="true"></div>
     </div>`
@@ -262,6 +265,15 @@ export class QueuePicture extends View {
     const [{ label = '', topic = '' } = {}] = this.#consumers.get(name) ?? []
     const isTemporary = subscription ? subscription.name === null && topic : exclusive
     return isTemporary && label ? nodeOf('consumer', label) : nodeOf('queue', name)
+  }
+
+  /** Play's first picture has room to say what each column is for. */
+  #roles() {
+    if (!this.#isSparse) return ''
+    const [{ exchange, queues }] = this.#layout.groups
+    const columns = this.scene.jms ? ['producer', 'queue', 'consumer'] : ['producer', 'exchange', 'queue', 'consumer']
+    if (queues[0]?.type === 'stream' || (this.scene.jms && exchange.name)) return ''
+    return columns.map((column) => html`<p class="qp-role qp-of-${column}">${t(`queues.role.${column}`)}</p>`)
   }
 
   #filter() {
