@@ -7,19 +7,43 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { pack } from '../../www/js/formats/packed-text.js'
+import { seal } from '../../www/js/views/share/scenario.js'
 import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { saved, visit } from '../page/lab/tools.mjs'
-import { goTo, ready, says } from '../support/page.mjs'
+import { linkIsOpen, linkMadeIn } from '../page/views/exported.mjs'
+import { closeDialogs, ready, says } from '../support/page.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
 /** What runs in the page when it makes its link. Each other field has its default. */
 const SCENARIO = {
   brokers: 3,
+  topics: [{ topic: 'load', partitions: 2, configs: { 'retention.ms': '-1' } }],
   generators: [{ topic: 'load', rate: 5, distribution: 'zipf' }],
-  members: [{ group: 'readers', topics: ['load'], clientId: 'ann', perSecond: 0.5 }],
+  members: [{ group: 'readers', topics: ['load'], clientId: 'ann', perSecond: 0.5, running: false }],
+  producers: [{ name: 'clock', topic: 'load', key: 'k', text: 'tick {n}', intervalMs: 5000 }],
   links: [{ from: 1, to: 2, delayMs: 10 }],
+  broker: 'rabbitmq',
+  rabbitmq: [
+    {
+      vhost: 'shop',
+      definitions: {
+        exchanges: [{ name: 'orders' }],
+        queues: [{ name: 'billing' }],
+        bindings: [{ source: 'orders', destination: 'billing' }],
+        policies: [{ name: 'short', pattern: '^billing$', definition: { 'max-length': 100 } }],
+      },
+      consumers: [{ name: 'audit', queue: null, bindings: [{ exchange: 'orders' }], reply: 'seen' }],
+      producers: [{ name: 'till', message: { exchange: 'orders', headers: { n: 1 } }, everyMs: 5000 }],
+    },
+  ],
+  activemq: [
+    {
+      queues: ['jobs'],
+      consumers: [{ name: 'boss', from: { kind: 'topic', name: 'news' }, durable: { clientId: 'boss', name: 'all' } }],
+      producers: [{ name: 'desk', message: { to: { kind: 'topic', name: 'news' } }, everyMs: 5000 }],
+    },
+  ],
 }
 
 /** Runs in the page. Its topics have several segments, deleted records, gaps from compaction, and transactions. */
@@ -80,15 +104,14 @@ async function ofCluster(page) {
   const snapshot = await readFile(await saved(page, '[data-do=export]'))
   await page.selectOption('[name=export-what]', 'orders')
   const topic = await readFile(await saved(page, '[data-do=export]'))
-  await visit(page, `#/share?scenario=1.${pack(JSON.stringify(SCENARIO))}`)
-  await page.click('[data-do=apply]')
-  await page.waitForSelector('dialog', { state: 'detached' })
-  await goTo(page, 'share')
-  const hash = await copiedLink(page)
-  await visit(page, hash)
-  await Promise.all([page.waitForURL(/name=scenario-2/), page.click('[data-do=apply-new]')])
-  await ready(page)
-  return { 'snapshot.zip': snapshot, 'topic.zip': topic, 'scenario.link': hash }
+  const start = page.url()
+  await page.goto('about:blank')
+  await page.goto(start.replace(/#.*/, `#/share?scenario=${seal(JSON.stringify(SCENARIO))}`))
+  await linkIsOpen(page)
+  const { hash } = new URL(await linkMadeIn(page))
+  const setup = await readFile(await saved(page, '[data-do=save-setup]'))
+  await closeDialogs(page)
+  return { 'snapshot.zip': snapshot, 'topic.zip': topic, 'scenario.link': hash, 'setup.json': setup }
 }
 
 /** @param {Page} page */

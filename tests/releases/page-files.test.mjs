@@ -43,11 +43,14 @@ function shapesOf(files) {
     } else if (name.endsWith('.link')) {
       const [view, query] = text.split('?')
       const [packed, version] = new URLSearchParams(query).get(kind).split('.').reverse()
-      add(name, inflated(packed), version, [view])
+      // From version 3 on, a checksum follows.
+      add(name, inflated(Number(version) >= 3 ? packed.slice(0, -7) : packed), version, [view])
     } else if (kind === 'local-storage') {
       const { 'tabmq.version': version = 1, ...values } = JSON.parse(text)
       for (const [key, value] of Object.entries(values)) {
-        const json = value.startsWith('{') ? JSON.parse(value) : value
+        const parsed = /^[{[]/.test(value) ? JSON.parse(value) : value
+        // Its keys are the names of clusters.
+        const json = key === 'tabmq.clusters' ? Object.values(parsed) : parsed
         add(key, json, `${version}.${json.version ?? 1}`)
       }
     } else add(name, JSON.parse(text))

@@ -1,0 +1,259 @@
+// Links, setup files and presets in the browser.
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { decode, encode, read, seal } from '../../../www/js/views/share/scenario.js'
+import { fromRoot, openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import {
+  becomes,
+  cancelWhen,
+  closeDialogs,
+  goTo,
+  openPage,
+  ready,
+  says,
+  switchTo,
+  violations,
+} from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
+import { linkIsOpen, linkMadeIn, runProgram, savedBy, startBroker } from './exported.mjs'
+
+/** @typedef {import('playwright-core').Page} Page */
+
+const scenarioOf = (json) => read({ brokers: 3, ...json }).scenario
+const linkTo = (site, json) => `${site.url}/?lang=en#/share?scenario=${encode(scenarioOf(json))}`
+const scenarioIn = (link) => decode(link.split('scenario=')[1]).scenario
+const clusterOf = (page) => new URL(page.url()).searchParams.get('name')
+/** @param {Page} page */
+const topicsOf = (page) =>
+  page.evaluate(async () => (await globalThis.tabmq.admin.listTopics()).filter((name) => name[0] !== '_').sort())
+/** @param {Page} page */
+const clustersOf = (page) =>
+  page.evaluate(async () =>
+    (await indexedDB.databases()).flatMap(({ name }) => /^tabmq\/([^/]+)$/.exec(name)?.[1] ?? []).sort(),
+  )
+
+/** @param {Page} page @param {string} id @param {string} [answer] to the question about what is there */
+async function choosePreset(page, id, answer) {
+  await page.click('[data-do=presets]')
+  const hint = await page.textContent(`[data-preset=${id}] span`)
+  await page.click(`[data-preset=${id}]`)
+  if (answer) await page.click(`[data-answer=${answer}]`)
+  await page.waitForSelector('dialog', { state: 'detached' })
+  return hint.trim()
+}
+
+test(
+  'a link carries all three brokers into a cluster of its own, and the programs run',
+  { timeout: 240_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const author = await openChromium(t, { profile: await temporaryProfile(t) })
+    const first = await openPage(author, site, { view: 'play', query: 'lang=en' })
+    await first.waitForSelector('tabmq-play [data-arrived]')
+    await first.click('[data-do=add-producer]')
+    await first.fill('dialog [name=text]', "it's `${n}` 주문 {n}")
+    await first.keyboard.press('Enter')
+    await first.waitForSelector('[data-menu="/producer-1"]')
+    await goTo(first, 'share')
+    const kafkaProgram = await savedBy(first, 'save-program')
+    await switchTo(first, 'rabbitmq')
+    await choosePreset(first, 'cafe')
+    await switchTo(first, 'activemq')
+    await first.waitForSelector('[data-menu=hello]')
+    await choosePreset(first, 'cafe', 'replace')
+    const link = await linkMadeIn(first)
+    const stompProgram = await savedBy(first, 'save-program')
+    assert.deepEqual(await violations(first), [])
+    await author.close()
+
+    const page = await (await openChromium(t)).open(link)
+    await linkIsOpen(page)
+    assert.equal(new URL(page.url()).hash, '#/activemq')
+    await page.waitForSelector('[data-menu="cafe.orders"]')
+    assert.deepEqual(await clustersOf(page), [clusterOf(page)])
+    assert.deepEqual(scenarioIn(await linkMadeIn(page)), scenarioIn(link))
+    await switchTo(page, 'rabbitmq')
+    await page.waitForSelector('[data-menu=kitchen]')
+    await switchTo(page, 'kafka')
+    await page.locator('.pic-received', { hasText: "it's `" }).first().waitFor()
+    await page.close()
+
+    const { env } = await startBroker(t)
+    const [kafka, stomp] = [await runProgram(t, kafkaProgram, env), await runProgram(t, stompProgram, env)]
+    await kafka.prints(/barista-\d received it's `\$\{n\}` 주문 \d+ from coffee-orders/, /barista-\d received latte/)
+    await stomp.prints(/barista-\d received tea/, 'cook received cake', 'screen received no milk')
+    assert.doesNotMatch(stomp.printed.out, /barista-\d received cake|manager received/)
+  },
+)
+
+const SCENARIO = {
+  topics: [{ topic: 'orders', partitions: 2, configs: { 'retention.ms': '3600000' } }],
+  generators: [{ topic: 'orders', rate: 50 }],
+  members: [
+    { group: 'billing', topics: ['orders'], clientId: 'reader-1' },
+    { group: 'audit', topics: ['orders'], clientId: 'reader-2', running: false },
+  ],
+  links: [{ from: 1, to: 2, delayMs: 100, lossRatio: 0.05 }],
+  down: [3],
+  shown: 'orders',
+}
+
+testMore(
+  "links leave the visitor's data alone, and only the latest unkept ones stay",
+  { timeout: 280_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const page = await openPage(await openChromium(t), site, { view: 'play', query: 'lang=en' })
+    await page.waitForSelector('tabmq-play [data-arrived]')
+    /** @param {string} link */
+    const open = async (link) => {
+      const before = clusterOf(page)
+      await page.evaluate((link) => void (location.hash = new URL(link).hash), link)
+      await until('another cluster is named', () => clusterOf(page) !== before)
+      await linkIsOpen(page)
+      return clusterOf(page)
+    }
+
+    const kept = await open(linkTo(site, SCENARIO))
+    await until('records flow to the group', () =>
+      page.evaluate(() => globalThis.tabmq.store.model.groups.get('billing')?.members.length === 1),
+    )
+    await becomes(() => page.evaluate(() => globalThis.tabmq.store.model.brokers.get(3).state), 'crashed')
+    assert.deepEqual(scenarioIn(await linkMadeIn(page)), scenarioOf(SCENARIO))
+    await closeDialogs(page)
+    await page.click('[data-do=add-group]')
+    await page.waitForSelector('[data-menu="readers/reader-3"]')
+    await page.reload()
+    await page.waitForSelector('[data-menu="readers/reader-3"]')
+    assert.deepEqual([clusterOf(page), await topicsOf(page)], [kept, ['orders']])
+    assert.deepEqual(await violations(page), [])
+    await page.click('[data-do=keep-cluster]')
+    await page.waitForSelector('[data-note=link-cluster]', { state: 'detached' })
+
+    const visited = []
+    for (const release of ['6da9f85', 'd79f899', '3576a2af']) {
+      visited.push(
+        await open(site.url + (await readFile(fromRoot(`tests/releases/${release}/files/scenario.link`), 'utf8'))),
+      )
+      await page.selectOption('[name=play-topic]', 'load')
+      await page.waitForSelector('[data-menu="readers/ann"]')
+      assert.equal((await topicsOf(page)).length, release === '6da9f85' ? 4 : 5)
+    }
+    visited.push(await open(`${site.url}#/play?scenario=${seal('{"brokers":1,"weather":"rain"}')}`))
+    await says(page, '.toast.bad', /does not know.*weather/)
+    await becomes(() => clustersOf(page), [kept, ...visited.slice(1), 'playground'].sort())
+
+    await page.click('[data-do=back]')
+    await page.waitForURL(new RegExp(`name=${kept}`))
+    await page.goto(`${site.url}/?lang=en`)
+    await ready(page)
+    assert.deepEqual(await topicsOf(page), ['coffee-orders'])
+  },
+)
+
+testMore(
+  'a bad link says why, a heavy one asks, and a large setup travels as a file',
+  { timeout: 280_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const page = await (await openChromium(t)).open(linkTo(site, SCENARIO).slice(0, -5))
+    await says(page, '[data-scenario=bad]', /incomplete or was changed/)
+    assert.deepEqual(await violations(page), [])
+    for (const [text, words] of /** @type {[string, RegExp][]} */ ([
+      ['4.abc', /newer version/],
+      [seal('{"brokers":3,"rabbitmq":[{"consumers":[{"name":"<b>","queue":"<img src=x>"}]}]}'), /<img src=x>/],
+    ])) {
+      await page.evaluate((text) => void (location.hash = `#/play?scenario=${text}`), text)
+      await says(page, '[data-scenario=bad]', words)
+    }
+    await page.keyboard.press('Escape')
+    await page.waitForURL((url) => !url.hash.includes('scenario'))
+    assert.deepEqual([await clustersOf(page), await topicsOf(page)], [['playground'], []])
+
+    const queues = Array.from({ length: 300 }, (_, n) => ({
+      name: [1, 2, 3, 4]
+        .map((k) =>
+          Math.sin(n * 4 + k)
+            .toString(36)
+            .slice(3),
+        )
+        .join(''),
+    }))
+    const topics = Array.from({ length: 8 }, (_, n) => ({ topic: `topic-${n}` }))
+    const setup = { format: 'tabmq setup', version: 3, brokers: 3, topics, rabbitmq: [{ definitions: { queues } }] }
+    const buffer = Buffer.from(JSON.stringify({ ...setup, generators: [{ topic: 'topic-0', rate: 1_000_000 }] }))
+    await goTo(page, 'share')
+    await page.setInputFiles('[name=import-zip]', { name: 'large.json', mimeType: 'application/json', buffer })
+    await page.waitForSelector('[data-heavy]')
+    assert.deepEqual(await topicsOf(page), [], 'nothing has started')
+    await cancelWhen(page, 'scenario', { beyond: 2 })
+    await page.click('[data-do=apply-stopped]')
+    await says(page, '[data-note=scenario]', /^Cancelled\. \d of 10 steps were completed/)
+    await page.click('[data-do=apply-stopped]')
+    await linkIsOpen(page)
+    await goTo(page, 'share')
+    await page.click('dialog [data-do=link]')
+    await says(page, '[data-note=link]', /the limit is 8,000\. Save it as a file/)
+    const saved = JSON.parse(await savedBy(page, 'save-setup'))
+    assert.deepEqual(
+      [saved.topics.length, saved.rabbitmq[0].definitions.queues.length, saved.generators[0].running],
+      [8, 300, false],
+    )
+  },
+)
+
+testMore('each preset loads, and none deletes anything without asking', { timeout: 280_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'play' })
+  const shows = async (hint) => becomes(async () => (await page.textContent('[data-sentence]')).trim(), hint)
+  const send = async (text) => {
+    await page.fill('.play-form [name=message]', text)
+    await page.keyboard.press('Enter')
+  }
+  /** @param {string} consumer @param {string} text */
+  const receives = (consumer, text) =>
+    page.locator(`.pic-client:has([data-menu$="${consumer}"])`, { hasText: text }).waitFor()
+
+  await shows(await choosePreset(page, 'cafe'))
+  await page.waitForSelector('[data-arrived]')
+  for (const topic of ['canvas', 'canvas-2']) {
+    await shows(await choosePreset(page, 'empty'))
+    assert.equal(await page.inputValue('[name=play-topic]'), topic)
+  }
+  await choosePreset(page, 'cafe')
+  await becomes(() => page.locator('.pic-group .pic-client').count(), 2)
+  await page.click('[data-do=stop-demo]')
+
+  await switchTo(page, 'rabbitmq')
+  for (const [id, ...consumers] of [
+    ['hello', 'receiver'],
+    ['fanout', 'website', 'newsletter'],
+    ['routing', 'pager', 'console'],
+    ['topics', 'korea-desk', 'rain-desk'],
+    ['rpc', 'server'],
+  ]) {
+    await shows(await choosePreset(page, id))
+    await send(`to ${id}`)
+    for (const consumer of consumers) await receives(consumer, `to ${id}`)
+  }
+  await page.getByText('Hello, to rpc!').first().waitFor()
+  await choosePreset(page, 'work')
+  for (const worker of ['fast-worker', 'slow-worker']) await receives(worker, 'task ')
+  await shows(await choosePreset(page, 'cafe'))
+  await page.waitForSelector('[data-menu=kitchen]')
+  await shows(await choosePreset(page, 'empty'))
+  await becomes(() => page.locator('[data-menu]').count(), 0)
+  await choosePreset(page, 'hello', 'open')
+  await receives('receiver', 'to hello')
+
+  await switchTo(page, 'activemq')
+  await shows(await choosePreset(page, 'cafe'))
+  await page.waitForSelector('[data-menu="cafe.orders"]')
+  await page.click('[data-do=presets]')
+  assert.deepEqual(await violations(page), [])
+  await page.click('[data-preset=empty]')
+  await says(page, '[data-conflict]', /cafe\.orders.*deletes/)
+  await page.click('[data-answer=cancel]')
+  await page.waitForSelector('[data-menu="cafe.orders"]')
+  await shows(await choosePreset(page, 'empty', 'replace'))
+  await becomes(() => page.locator('[data-menu]').count(), 0)
+})
