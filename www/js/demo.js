@@ -53,6 +53,11 @@ export class Demo extends Notifier {
     })
   }
 
+  /** False also if the user has stopped only its producer. */
+  get isSending() {
+    return this.state === 'starting' || (this.state === 'running' && this.#sender.state === 'running')
+  }
+
   /** True while another tab runs the demo. */
   get isElsewhere() {
     return saved.isElsewhere && saved.others().some(({ demo }) => demo)

@@ -13,7 +13,7 @@ import { Sender, senders } from './sender.js'
  */
 
 /** @type {RepeaterSpec} */
-export const DEFAULTS = Object.freeze({ name: 'producer', topic: '', key: '', text: 'message {n}', intervalMs: 1000 })
+export const DEFAULTS = Object.freeze({ name: 'producer', topic: '', key: '', text: 'tick {n}', intervalMs: 1000 })
 export const INTERVAL_MS = /** @type {const} */ ([100, 3_600_000])
 export const TEXT_MAX = 10_000
 

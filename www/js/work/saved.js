@@ -33,7 +33,7 @@ const listed = (clients) => clients.map((client) => ({ spec: client.spec, isRunn
 
 /** The clients of this tab. @returns {Clients} */
 export const describe = () => ({
-  demo: members.isActive(app.demo),
+  demo: app.demo.isSending,
   shown: app.store.selectedTopic ?? '',
   members: listed(members.list().filter(({ spec }) => !unsavedGroups.has(spec.group))),
   generators: listed(generators.list()),

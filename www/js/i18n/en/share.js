@@ -4,7 +4,7 @@ export default {
   'share.keep': 'Snapshots and imports',
   'share.keepHint':
     'A snapshot is one .zip file with the data of the cluster: its topics and their records, the offsets of its groups, and its durable queues with their persistent messages. It also holds the queue server’s users and their password hashes.',
-  'share.what': 'Export',
+  'share.what': 'What to export',
   'share.whole': 'the whole cluster',
   'share.topicOf': 'topic {topic}',
   'share.export': 'Export',

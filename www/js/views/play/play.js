@@ -385,6 +385,7 @@ class Play extends View {
       return void (member ? this.#editConsumer(member) : this.#editProducer(repeater))
     }
     app.store.pause(false)
+    saved.save()
     this.#hint = null
     if (group !== null) this.#consumed.add(this.topic)
     this.#subject = group === null ? null : { kind: 'member', did: action === 'remove' ? 'stop' : action, name, group }

@@ -101,20 +101,22 @@ class LinkPanel extends View {
 
   async #copyLink() {
     this.#link = ''
+    let isCopied = false
     await this.#withScenario(async (scenario) => {
       // Every release looks for a scenario at `#/share`, so an older one can say that it is too old. Of the page's
       // options, a link has only the language, because the others name clusters of this browser.
       const { href } = new URL(`?lang=${lang()}#/share?scenario=${encode(scenario)}`, location.href)
       const copy = async () => navigator.clipboard.writeText(href)
-      const said = await copy().then(
-        () => t('share.copied'),
-        () => t('share.notCopied'),
+      isCopied = await copy().then(
+        () => true,
+        () => false,
       )
       // A long link has no code.
       this.#code = await qrCode(href).catch(() => '')
       this.#link = href
-      return said
+      return t('share.copied')
     })
+    if (this.#link && !isCopied) this.#job.say(t('share.notCopied'))
     await this.updateComplete
     this.querySelector('input')?.select()
   }

@@ -129,7 +129,8 @@ function addProducer({ running, ...spec }) {
 const addGenerator = ({ running, ...spec }) => (running ? generators.start(spec) : generators.park(spec))
 
 async function startDemo() {
-  if (app.demo.isElsewhere) return
+  if (app.demo.isElsewhere || app.demo.isSending) return
+  if (app.demo.state === 'running') await app.demo.stop({ keepsConsumers: true })
   await app.demo.start({ addsConsumers: false })
   if (app.demo.state === 'stopped') throw new Error(app.demo.failure)
 }
