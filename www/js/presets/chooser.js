@@ -31,14 +31,17 @@ export async function choosePreset(broker) {
   await stylesReady()
   const job = new Job({ requestUpdate: () => dialog.update() })
   /** The preset whose place is taken, and the names of what is there. @type {{ preset: Preset, names: string[] } | null} */
-  const conflict = /** @type {{ preset: Preset, names: string[] } | null} */ (null)
+  let conflict = null
 
   /** @param {Preset} preset @param {'add' | 'replace' | 'open'} [answer] */
   async function choose(preset, answer) {
     await job.run(t('share.applying'), async ({ signal }) => {
       app.store.pause(false)
+      const names = answer ? [] : await namesInTheWay(preset.scenario)
+      if (names.length) return void (conflict = { preset, names })
       const scenario = broker === 'kafka' && preset.id === 'empty' ? withFreeTopic(preset.scenario) : preset.scenario
-      if (answer !== 'open') await putOn(scenario, { signal })
+      if (answer === 'replace') await replace(scenario)
+      else if (answer !== 'open') await putOn(scenario, { signal })
       const place = broker === 'kafka' ? { topic: scenario.shown } : { vhost: scenario.rabbitmq[0]?.vhost }
       dialog.close({ id: preset.id, ...place, hint: () => (answer === 'open' ? t('preset.opened') : hintOf(preset)) })
     })
@@ -92,6 +95,29 @@ export async function choosePreset(broker) {
   const chosen = await dialog.closed
   if (!chosen && job.running) job.cancel()
   return chosen
+}
+
+/** The names of what the user has where the preset would go. Kafka's presets only add. @param {Scenario} scenario */
+async function namesInTheWay({ broker, rabbitmq }) {
+  if (broker === 'kafka') return []
+  const { describe } = await import('../queues/setup.js')
+  /** @type {Setup | undefined} */
+  const there =
+    broker === 'rabbitmq'
+      ? (await describe('rabbitmq')).find(({ vhost }) => vhost === rabbitmq[0].vhost)
+      : (await describe('activemq'))[0]
+  if (!there) return []
+  const clients = [...there.consumers, ...there.producers].map(({ name }) => name)
+  if (!('definitions' in there)) return [...there.queues, ...there.topics, ...clients]
+  const { exchanges, queues } = there.definitions
+  return [...[...exchanges, ...queues].map(({ name }) => name), ...clients]
+}
+
+/** @param {Scenario} scenario */
+async function replace({ rabbitmq, activemq }) {
+  const { apply } = await import('../queues/setup.js')
+  for (const setup of rabbitmq) await apply('rabbitmq', setup, { replace: true })
+  for (const setup of activemq) await apply('activemq', setup, { replace: true })
 }
 
 /** @param {Scenario} scenario with one topic @returns {Scenario} */

@@ -26,6 +26,8 @@ export const LIGHT_LOAD = { workers: 16, recordsPerSecond: 2000, bytesPerSecond:
 /** The groups of demos that add and remove their own members. @type {Set<string>} */
 export const unsavedGroups = new Set()
 
+const RETRY_MS = 500
+
 let mayStartDemo = false
 
 /** @template Spec @param {{ spec: Spec, state: string }[]} clients @returns {Listed<Spec>} */
@@ -57,13 +59,25 @@ async function restore(clients) {
   const hasClients = clients && clients.members.length + clients.generators.length + clients.producers.length > 0
   app.store.selectedTopic ??= clients?.shown || null
   if (!mayStartDemo && !hasClients) return
-  const topics = await app.admin.listTopics()
+  const topics = await listTopics()
   const exists = (/** @type {string} */ topic) => topics.includes(topic)
   if (clients) await startAgain(clients, exists)
   if (!mayStartDemo) return
   const isUntouched = !hasClients && !clients?.shown && !visitOf(app.source.name)
   if (isUntouched && topics.every(isInternalTopic)) await app.demo.start()
   else if (clients?.demo && exists(app.demo.topic)) await app.demo.start({ addsConsumers: false })
+}
+
+/** The tab that has gone may have run the brokers too, which then take a while to start in another. */
+async function listTopics() {
+  for (;;) {
+    try {
+      return await app.admin.listTopics()
+    } catch (error) {
+      if (app.source.role === 'closed') throw error
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
+    }
+  }
 }
 
 /** @param {Clients} clients @param {(topic: string) => boolean} exists */

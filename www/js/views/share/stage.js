@@ -9,13 +9,16 @@ import { ConfigResourceTypes, ConfigSource } from '../../../sdk/index.js'
 
 /** @typedef {import('./scenario.js').Scenario} Scenario */
 
+const queueSetups = () => import('../../queues/setup.js')
+
 /**
  * The scenario of the open cluster, with the clients of all tabs of this page.
  * @param {Scenario['broker']} broker the one that is shown @param {AbortSignal} signal @returns {Promise<Scenario>}
  */
 export async function present(broker, signal) {
-  const { store } = app
+  const { store, source } = app
   const topics = await topicsWithConfigs(signal)
+  const setups = source.can('queues') ? await queueSetups() : null
   const tabs = [describe(), ...saved.others()]
   /** @template Spec @param {{ spec: Spec, isRunning: boolean }} client */
   const inScenario = ({ spec, isRunning }) => ({ ...spec, running: isRunning })
@@ -38,8 +41,8 @@ export async function present(broker, signal) {
       .brokers()
       .filter(isDown)
       .map(({ id }) => id),
-    rabbitmq: [],
-    activemq: [],
+    rabbitmq: (await setups?.describe('rabbitmq')) ?? [],
+    activemq: (await setups?.describe('activemq')) ?? [],
   }
 }
 
@@ -82,6 +85,9 @@ function stepsOf(scenario) {
   const { source, store } = app
   return [
     ...scenario.topics.map((topic) => (/** @type {AbortSignal} */ signal) => addTopic(topic, signal)),
+    // The virtual host that is applied last is the one that Play shows.
+    ...scenario.rabbitmq.toReversed().map((setup) => async () => (await queueSetups()).apply('rabbitmq', setup)),
+    ...scenario.activemq.map((setup) => async () => (await queueSetups()).apply('activemq', setup)),
     ...scenario.members.map((member) => () => addMember(member)),
     ...scenario.producers.map((producer) => () => addProducer(producer)),
     ...scenario.generators.map((generator, index) => () => generators.list()[index] || addGenerator(generator)),
