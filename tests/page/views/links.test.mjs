@@ -51,7 +51,7 @@ test(
     const first = await openPage(author, site, { view: 'play', query: 'lang=en' })
     await first.waitForSelector('tabmq-play [data-arrived]')
     await first.click('[data-do=add-producer]')
-    await first.fill('dialog [name=text]', "it's `${n}` 주문 {n}")
+    await first.fill('dialog [name=text]', "it's `${x}` 주문 {n}")
     await first.keyboard.press('Enter')
     await first.waitForSelector('[data-menu="/producer-1"]')
     await goTo(first, 'share')
@@ -80,7 +80,7 @@ test(
 
     const { env } = await startBroker(t)
     const [kafka, stomp] = [await runProgram(t, kafkaProgram, env), await runProgram(t, stompProgram, env)]
-    await kafka.prints(/barista-\d received it's `\$\{n\}` 주문 \d+ from coffee-orders/, /barista-\d received latte/)
+    await kafka.prints(/barista-\d received it's `\$\{x\}` 주문 \d+ from coffee-orders/, /barista-\d received latte/)
     await stomp.prints(/barista-\d received tea/, 'cook received cake', 'screen received no milk')
     assert.doesNotMatch(stomp.printed.out, /barista-\d received cake|manager received/)
   },
@@ -241,7 +241,7 @@ testMore('each preset loads, and none deletes anything without asking', { timeou
   await shows(await choosePreset(page, 'cafe'))
   await page.waitForSelector('[data-menu=kitchen]')
   await shows(await choosePreset(page, 'empty'))
-  await becomes(() => page.locator('[data-menu]').count(), 0)
+  await becomes(() => page.locator('[data-node^="queue:"], [data-node^="consumer:"]').count(), 0)
   await choosePreset(page, 'hello', 'open')
   await receives('receiver', 'to hello')
 
@@ -255,5 +255,5 @@ testMore('each preset loads, and none deletes anything without asking', { timeou
   await page.click('[data-answer=cancel]')
   await page.waitForSelector('[data-menu="cafe.orders"]')
   await shows(await choosePreset(page, 'empty', 'replace'))
-  await becomes(() => page.locator('[data-menu]').count(), 0)
+  await becomes(() => page.locator('[data-node^="queue:"], [data-node^="consumer:"]').count(), 0)
 })

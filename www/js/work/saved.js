@@ -26,12 +26,23 @@ export const LIGHT_LOAD = { workers: 16, recordsPerSecond: 2000, bytesPerSecond:
 /** The groups of demos that add and remove their own members. @type {Set<string>} */
 export const unsavedGroups = new Set()
 
-const RETRY_MS = 500
+const TOPICS_WAIT_MS = 30_000
 
 let mayStartDemo = false
 
-/** @template Spec @param {{ spec: Spec, state: string }[]} clients @returns {Listed<Spec>} */
-const listed = (clients) => clients.map((client) => ({ spec: client.spec, isRunning: members.isActive(client) }))
+/** @typedef {{ topic: string } | { topics: string[] }} OnTopics */
+
+/** The clients of these topics are not saved. @type {Set<string>} */
+const deleted = new Set()
+
+const exists = (/** @type {string} */ topic) => app.store.model.topics.has(topic)
+const topicsOf = (/** @type {OnTopics} */ spec) => ('topics' in spec ? spec.topics : [spec.topic])
+
+/** @template {OnTopics} Spec @param {{ spec: Spec, state: string }[]} clients @returns {Listed<Spec>} */
+const listed = (clients) =>
+  clients
+    .filter(({ spec }) => topicsOf(spec).every((topic) => exists(topic) || !deleted.has(topic)))
+    .map((client) => ({ spec: client.spec, isRunning: members.isActive(client) }))
 
 /** The clients of this tab. @returns {Clients} */
 export const describe = () => ({
@@ -51,52 +62,48 @@ export function beginSaving(withDemo) {
   const save = () => saved.save()
   for (const listen of [members.onMembers, generators.onGenerators]) listen(save)
   for (const notifier of [repeaters.changes, app.demo]) notifier.onChange(save)
+  app.source.subscribe((event) => event.type === 'topicDeleted' && deleted.add(String(event.topic)))
+  app.store.watch(['topics'], save)
   return saved.begin()
 }
 
 /** @param {Clients | null} clients */
 async function restore(clients) {
-  const hasClients = clients && clients.members.length + clients.generators.length + clients.producers.length > 0
   app.store.selectedTopic ??= clients?.shown || null
-  if (!mayStartDemo && !hasClients) return
-  const topics = await listTopics()
-  const exists = (/** @type {string} */ topic) => topics.includes(topic)
-  if (clients) await startAgain(clients, exists)
-  if (!mayStartDemo) return
-  const isUntouched = !hasClients && !clients?.shown && !visitOf(app.source.name)
-  if (isUntouched && topics.every(isInternalTopic)) await app.demo.start()
-  else if (clients?.demo && exists(app.demo.topic)) await app.demo.start({ addsConsumers: false })
-}
-
-/** The tab that has gone may have run the brokers too, which then take a while to start in another. */
-async function listTopics() {
-  for (;;) {
-    try {
-      return await app.admin.listTopics()
-    } catch (error) {
-      if (app.source.role === 'closed') throw error
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
-    }
+  const all = clients ? [...clients.members, ...clients.producers, ...clients.generators] : []
+  if (clients) {
+    const topics = all.flatMap(({ spec, isRunning }) => (isRunning ? topicsOf(spec) : []))
+    await reported(clients.demo ? [app.demo.topic, ...topics] : topics)
+    await startAgain(clients)
   }
+  if (!mayStartDemo) return
+  const isUntouched = !all.length && !clients?.shown && !visitOf(app.source.name)
+  if (clients?.demo && exists(app.demo.topic)) await app.demo.start({ addsConsumers: false })
+  else if (isUntouched && (await app.admin.listTopics()).every(isInternalTopic)) await app.demo.start()
 }
 
-/** @param {Clients} clients @param {(topic: string) => boolean} exists */
-async function startAgain(clients, exists) {
+/** Brokers that have just started report their topics a moment later. @param {string[]} topics */
+async function reported(topics) {
+  for (let waitedMs = 0; waitedMs < TOPICS_WAIT_MS && !topics.every(exists); waitedMs += 100)
+    await new Promise((resolve) => setTimeout(resolve, 100))
+}
+
+/** A client without its topic comes back stopped, since it would create the topic. @param {Clients} clients */
+async function startAgain(clients) {
   const left = { ...LIGHT_LOAD }
   for (const { spec, isRunning } of clients.members) {
-    const isHere = members.list().some((one) => one.spec.group === spec.group && one.spec.clientId === spec.clientId)
-    if (isHere || !spec.topics.every(exists)) continue
-    if (isRunning && left.workers-- > 0) members.start(spec)
+    if (members.list().some((one) => one.spec.group === spec.group && one.spec.clientId === spec.clientId)) continue
+    if (isRunning && spec.topics.every(exists) && left.workers-- > 0) members.start(spec)
     else members.park(spec)
   }
   for (const { spec, isRunning } of clients.producers) {
-    if (!exists(spec.topic) || repeaters.list().some(({ name }) => name === spec.name)) continue
+    if (repeaters.list().some(({ name }) => name === spec.name)) continue
     const repeater = new repeaters.Repeater(spec)
-    if (isRunning) repeater.start()
+    if (isRunning && exists(spec.topic)) repeater.start()
   }
-  for (const { spec, isRunning } of clients.generators.filter(({ spec }) => exists(spec.topic))) {
+  for (const { spec, isRunning } of clients.generators) {
     // One with a count would send its records twice.
-    const isWanted = isRunning && spec.count === 0
+    const isWanted = isRunning && spec.count === 0 && exists(spec.topic)
     if (isWanted) {
       left.workers--
       left.recordsPerSecond -= spec.rate

@@ -1,9 +1,9 @@
 export default {
-  'play.form.settings': 'Settings of {name}',
+  'play.form.settings': 'Settings for {name}',
   'play.form.add': 'Add',
   'play.form.save': 'Save',
   'play.form.between': 'Enter a number from {min} to {max}.',
-  'play.form.numbered': '{n} becomes the number of the message, here and in the key.',
+  'play.form.numbered': '{n} is replaced with the message’s number, here and in the key.',
   'play.form.interval': 'Interval (seconds)',
   'play.form.speed': 'Speed (messages per second)',
   'play.form.speedHint': 'Leave it empty for full speed.',

@@ -19,7 +19,8 @@ export default {
   'preset.rabbitmq.work': '작업 중인 느린 워커를 강제 종료하고, 누가 그 작업을 끝내는지 보세요.',
   'preset.rabbitmq.fanout': '메시지 하나를 보내고, 구독자마다 복사본을 받는 모습을 보세요.',
   'preset.rabbitmq.routing': '키를 error, info, debug로 바꿔 보내면서 누가 받는지 비교해 보세요.',
-  'preset.rabbitmq.topics': '*는 단어 하나, #은 여러 단어와 일치하니 korea.seoul.rain 같은 키로 보내 보세요.',
+  'preset.rabbitmq.topics':
+    'korea.seoul.rain 같은 키로 보내 보세요. 바인딩에서 *는 단어 하나, #은 단어 0개 이상을 뜻합니다.',
   'preset.rabbitmq.rpc': '이름을 보내고, 임시 큐를 거쳐 응답이 돌아오는 모습을 보세요.',
   'preset.activemq.empty': '큐나 토픽, 그리고 컨슈머를 추가한 다음 첫 메시지를 보내 보세요.',
   'preset.activemq.cafe': '차와 케이크를 주문하고, 셀렉터에 따라 누가 받는지 확인해 보세요.',

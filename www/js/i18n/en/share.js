@@ -85,10 +85,10 @@ export default {
   'share.programOfVhost': 'A Node.js program that builds and runs the virtual host {vhost} with {client}.',
   'share.saveDefinitions': 'Save definitions.json',
   'share.definitionsHint':
-    'The exchanges, queues, bindings and policies, for RabbitMQ’s import. It has no clients, temporary queues or permissions.',
+    'The exchanges, queues, bindings and policies, ready to import into RabbitMQ. Clients, temporary queues and permissions are left out.',
   'share.saveSetup': 'Save as a file',
   'share.setupHint':
-    'Everything that a link holds, also for a setup that is too large for one. Drop the file on the playground to open it.',
+    'The file holds the same as a link, and also works for a setup that is too large for one. Drop it on the playground to open it.',
   'share.saved': 'Saved {name}.',
   'share.badFile': 'This setup file can’t be opened',
   'share.notText': 'It is not a text file in UTF-8 or UTF-16.',
@@ -103,7 +103,7 @@ export default {
   'share.inMemory': 'This tab’s cluster is only in memory, and would be lost if the setup opened here.',
   'share.newTab': 'Open it in a new tab',
   'share.visiting': 'This shared setup runs in a cluster of its own, so your data is untouched.',
-  'share.visitEnds': 'Unless you keep it, it is deleted when you have opened {max} more links.',
+  'share.visitEnds': 'Unless you keep it, it will be deleted after you open {max} more links.',
   'share.keepCluster': 'Keep this cluster',
   'share.kept': 'The cluster {name} is yours now. You can find it in the cluster menu.',
   'share.back': 'Back to my cluster',
