@@ -81,14 +81,14 @@ testMore(
     const page = await openPage(await openChromium(t), await startSite(t), { view: 'produce', query })
     const shown = () => page.locator('.file-preview td:last-child').allTextContents()
     const header = page.getByLabel('The first line is a header')
-    await give(page, '주문 내역.csv', 'Iris\n5.0,setosa\n4.8,setosa\n6.1\n')
+    await give(page, '주문 내역.csv', 'Iris\n5.0,setosa\n4.8,setosa\n6.1,a,b\n')
     await becomes(shown, ['{"column1":"5.0","column2":"setosa"}', '{"column1":"4.8","column2":"setosa"}'])
     assert.deepEqual(
       [await header.isChecked(), await page.inputValue('[data-form=file] [name=topic]')],
       [false, 'file'],
     )
     await says(page, '[data-skipped=above]', /^Skipped 1 line above the table: line 1: Iris$/)
-    await says(page, '[data-skipped=cells]', /more or fewer cells.*: line 4: 6\.1$/)
+    await says(page, '[data-skipped=cells]', /more cells.*: line 4: 6\.1,a,b$/)
     assert.deepEqual(await violations(page), [])
     await header.press('Space')
     await becomes(shown, ['{"5.0":"4.8","setosa":"setosa"}'])
@@ -96,7 +96,7 @@ testMore(
     await page.keyboard.press('Space')
     await says(page, '[data-form=file] button.primary', /^Send 2 records$/)
     await page.selectOption('[name=format]', 'lines')
-    await becomes(shown, ['Iris', '5.0,setosa', '4.8,setosa', '6.1'])
+    await becomes(shown, ['Iris', '5.0,setosa', '4.8,setosa', '6.1,a,b'])
 
     await give(page, 'Café (1).json', '{"users":[{"id":1},{"id":2}],"teams":[{"id":3}]}')
     await becomes(shown, ['{"id":1}', '{"id":2}'])

@@ -52,7 +52,7 @@ test('JSON may be nested 10,000 deep, and have numbers of any size', () =>
 
 test('a filter may have 65,536 characters and paths of 50 steps, and no record makes it slow', () =>
   capped(
-    { filter: './www/js/views/records/filter.js' },
+    { filter: './www/js/views/messages/filter.js' },
     ({ filter: { compile } }) => {
       const passes = (source, value) => compile(source)({ key: null, value: Buffer.from(value), headers: {} })
       const longest = `${'key||'.repeat(13_000)}value='x'`.padEnd(65_536)

@@ -28,8 +28,31 @@ const KINDS = [
   ['comments.csv', '# a, b, c\n# d\nid;name\n1;a\n2;b\n', PEOPLE, { above: [1, 2] }],
   ['title and no header.csv', 'People\n1,a\n2,b\n', numbered('1|a', '2|b'), { above: [1] }],
   ['footer.csv', 'id,name\n1,a\n2,b\n\nSource: us,\n2 rows\n', PEOPLE, { blank: [4], below: [5, 6] }],
-  ['psql.csv', 'id,name\n1,a\n2,b\n(2 rows)\n', PEOPLE, { cells: [4] }],
-  ['ragged.csv', 'id,name\n1,a\n"x\ny",b,c\n\n3\n2,b\n', PEOPLE, { cells: [3, 6], blank: [5] }],
+  ['psql.csv', 'id,name\n1,a\n2,b\n(2 rows)\n', PEOPLE, { below: [4] }],
+  [
+    'ragged.csv',
+    'id,name\n1,a\n"x\ny",b,c\n\n3\n2,b\n',
+    PEOPLE.toSpliced(1, 0, '{"id":"3","name":null}'),
+    { cells: [3], blank: [5] },
+  ],
+  // As Python's csv.DictReader reads them.
+  [
+    'short.csv',
+    'id,name,note\n1,tea,\n2,cake\n',
+    ['{"id":"1","name":"tea","note":""}', '{"id":"2","name":"cake","note":null}'],
+  ],
+  ['all short.tsv', 'id\tname\tnote\n1\ta\n2\tb\n', PEOPLE.map((row) => row.replace('}', ',"note":null}'))],
+  [
+    'mostly one cell.csv',
+    'id;name\n1\n2\n3;c\n',
+    ['{"id":"1","name":null}', '{"id":"2","name":null}', '{"id":"3","name":"c"}'],
+  ],
+  [
+    'short first row.csv',
+    '1,a\n2,b,c\n3,d,e\n',
+    ['{"column1":"1","column2":"a","column3":null}', ...numbered('2|b|c', '3|d|e')],
+  ],
+  ['offsets.jsonl', '{"partition":0,"offset":1,"value":"a"}\n', ['{"partition":0,"offset":1,"value":"a"}']],
   ['blank rows.csv', 'id,name\n,\n1,a\n  \n2,b\n', PEOPLE, { blank: [2, 4] }],
   ['empty columns.csv', 'id,name,,\n1,a,,\n2,b,,\n', PEOPLE],
   ['a comma at the end.csv', 'id,name\n1,a,\n2,b,\n', PEOPLE],

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readTime } from '../../../www/js/formats/time.js'
-import { forms, shown } from '../../../www/js/views/records/bytes.js'
-import { compile } from '../../../www/js/views/records/filter.js'
+import { forms, shown } from '../../../www/js/views/messages/bytes.js'
+import { compile } from '../../../www/js/views/messages/filter.js'
 
 const utf8 = new TextEncoder()
 /** @param {string} value @param {any} [more] */

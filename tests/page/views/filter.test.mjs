@@ -1,9 +1,10 @@
 // The filter language for records, and the fields of a batch. These tests need no browser.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FilterError, compile } from '../../../www/js/views/records/filter.js'
+import { FilterError, compile } from '../../../www/js/views/messages/filter.js'
 import { bits, headerFields, recordFields, varint } from '../../../www/js/views/records/batch-fields.js'
-import { asText, forms, preview } from '../../../www/js/views/records/bytes.js'
+import { asText, forms, preview } from '../../../www/js/views/messages/bytes.js'
+import { containing } from '../../../www/js/views/messages/search.js'
 
 const utf8 = new TextEncoder()
 const row = {
@@ -145,4 +146,64 @@ test('bytes are text where they are text', () => {
   // A preview that ends within a character.
   assert.match(preview(utf8.encode('하'.repeat(100))), /^하{66}…$/)
   assert.match(preview(Uint8Array.of(0, 255)), /^0x 00 ff$/)
+})
+
+/** As Python's json.dumps writes it. @param {unknown} value */
+const escaped = (value) =>
+  utf8.encode(
+    JSON.stringify(value).replace(/[^ -~]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`),
+  )
+const foreign = {
+  ...row,
+  key: escaped('부산'),
+  value: escaped({
+    고객: '가람',
+    city: '서울',
+    '2024년': { größe: 'a"b/😀\n' },
+    ['한'.normalize('NFD')]: 'é'.normalize('NFD'),
+  }),
+  headers: { 추적: escaped({ 단계: '끝' }), 'trace.id': utf8.encode('7'), raw: new Uint8Array([0, 1, 254, 255]) },
+}
+
+test('a search finds what the page shows, and what is stored', () => {
+  const shown = [
+    '서울',
+    '고객',
+    '부산',
+    '끝',
+    '추적',
+    'GRÖßE',
+    '😀',
+    'a"b',
+    'a\\"b',
+    '"city": "서울"',
+    '"city":"서울"',
+    '한',
+    'É',
+    '01 fe',
+  ]
+  for (const text of [...shown, '\\uc11c', '서울'.normalize('NFD')]) assert.ok(containing(text)(foreign), text)
+  for (const text of ['대구', '01 ff', '"city": "가람"']) assert.ok(!containing(text)(foreign), text)
+  assert.ok(containing('a/b')({ ...row, value: utf8.encode('["a\\/b"]') }))
+  assert.ok(!containing('서')({ ...row, value: utf8.encode('["\\\\uc11c"]') }), 'an escaped backslash is no escape')
+  assert.equal(preview(escaped(['서', '\\uc11c', '"'])), '["서","\\\\uc11c","\\""]')
+})
+
+test('filters take names in any script, and see through the escapes of JSON', () => {
+  for (const source of [
+    "value.고객 = '가람'",
+    "value['고객'] = '\\uac00\\ub78c'",
+    'value."고객" exists',
+    "value.2024년.größe = 'a\"b/😀\\n'",
+    "value.한 = 'é'",
+    "value contains '서울'",
+    "key contains '부산'",
+    "header.추적.단계 = '끝'",
+    'header.trace.id = 7',
+  ]) {
+    assert.ok(compile(source)(foreign), source)
+    assert.ok(!compile(`not (${source})`)(foreign), source)
+  }
+  assert.ok(!compile("value.고객 != '가람'")(foreign))
+  assert.throws(() => compile('고객 = 1'), { code: 'noField' })
 })

@@ -90,7 +90,7 @@ test(
     await page.click('[data-form=produce] button.primary')
     await says(page, '.sent bdi', /^k{120}…$/)
     await page.fill('[data-form=produce] [name=partition]', '4')
-    await says(page, '[data-target]', /To partition 4, as you chose/)
+    await says(page, '[data-target]', /It goes to partition 4, as you chose/)
     await page.click('tabmq-by-hand summary')
     // A section stays open while its field is emptied.
     await page.focus('[data-form=produce] [name=headers]')

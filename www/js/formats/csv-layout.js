@@ -13,6 +13,7 @@ const DELIMITERS = ['\t', ';', ',', '|']
  * @property {number} width the number of columns
  * @property {boolean} isPadded the spaces around a cell are not part of it
  * @property {boolean} hasHeader
+ * @property {boolean} [hasNulls] an empty cell without quotes is null
  * @property {boolean} isRegular nearly all rows have as many cells, and more than one
  */
 
@@ -25,6 +26,14 @@ export function layoutOf(sample, isCut) {
     const [length = 1, count] = commonest(rows.map(({ cells }) => cells.length).filter((length) => length > 1))
     return { delimiter, rows, length, fit: 3 * count >= rows.length ? count * (count / rows.length) : 0 }
   })
+  // Rows of many lengths fit no delimiter, but none of them is longer than its header.
+  if (tries.every(({ fit }) => !fit))
+    for (const one of tries) {
+      const length = one.rows[0]?.cells.length ?? 0
+      const split = one.rows.filter(({ cells }) => cells.length > 1).length
+      if (split > one.rows.length / 2 && one.rows.every(({ cells }) => cells.length <= length))
+        Object.assign(one, { length, fit: split / one.rows.length })
+    }
   const best = tries.reduce((one, other) => (other.fit > one.fit ? other : one))
   const { delimiter, rows, length } = best.fit ? best : { ...(tries[2] ?? best), length: 1 }
   const widest = Math.max(1, ...rows.map(({ cells }) => (cells.length === length ? usedOf(cells) : 0)))
@@ -41,7 +50,11 @@ export function layoutOf(sample, isCut) {
   const gaps = table.slice(0, 2).map(({ cells }) => cells.slice(0, widest).filter((cell) => !cell.trim()).length)
   if (gaps[0] > 1 && gaps[1] === 0 && table.length > 2 && isHeader(table.slice(1))) table = table.slice(1)
   const hasHeader = isHeader(table)
-  if (!hasHeader) table = from((cells) => cells.length >= widest)
+  // Without a header, a short first row is data if it begins with a number, as the full ones do.
+  const isNumbered = (/** @type {string[]} */ cells) => kindOf(cells[0].trim()) === 'number'
+  const areNumbered = table.every(({ cells }) => isNumbered(cells))
+  if (!hasHeader)
+    table = from((cells) => cells.length >= widest || (areNumbered && cells.length > 1 && isNumbered(cells)))
   const later = table.map(({ text }) =>
     text
       .replace(/"[^"]*"/g, '"')

@@ -1,11 +1,13 @@
 // Parses a table: CSV as in RFC 4180, with any line ends, spaces around cells, and TSV's quotes that are only text.
-// Cells stay texts.
+// Cells stay texts. The cells that a short row lacks are null, as for Python's csv.DictReader.
 import { ParseError, ROW_CHARS_MAX } from './parse-error.js'
 
 /** A spreadsheet has at most 16,384. */
 const COLUMNS_MAX = 100_000
 /** The most rows of a footer. */
 const FOOTER_MAX = 20
+/** The footer of psql, which follows the table without a blank line. */
+const ROW_COUNT = /^\(\d+ rows?\)$/
 
 /** @param {string | undefined} character */
 const endsLine = (character) => character === '\n' || character === '\r'
@@ -17,7 +19,7 @@ export const usedOf = (cells) => cells.findLastIndex((cell) => cell.trim() !== '
  * The cells of the row at `from`; null if the row needs more text.
  * @param {string} text @param {number} from @param {number} line @param {boolean} last
  * @param {{ delimiter: string, width?: number, isPadded?: boolean }} layout
- * @returns {{ cells: string[], end: number } | null}
+ * @returns {{ cells: string[], bare: number[], end: number } | null} bare: the empty cells without quotes
  */
 export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) {
   const endsCell = (/** @type {number} */ at) => at >= text.length || text[at] === delimiter || endsLine(text[at])
@@ -26,6 +28,7 @@ export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) 
     return at
   }
   const cells = []
+  const bare = []
   for (let at = from; ; at++) {
     const open = afterSpaces(at)
     let cell = null
@@ -44,11 +47,12 @@ export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) 
       const start = at
       while (!endsCell(at)) at++
       cell = isPadded ? text.slice(start, at).trim() : text.slice(start, at)
+      if (at === start) bare.push(cells.length)
     }
     if (cells.push(cell) > COLUMNS_MAX) throw new ParseError('columns', line, { max: COLUMNS_MAX })
     if (at - from > ROW_CHARS_MAX) throw new ParseError('tooLong', line)
-    if (at === text.length) return last ? { cells, end: at } : null
-    if (text[at] !== delimiter) return { cells, end: at + (text.startsWith('\r\n', at) ? 2 : 1) }
+    if (at === text.length) return last ? { cells, bare, end: at } : null
+    if (text[at] !== delimiter) return { cells, bare, end: at + (text.startsWith('\r\n', at) ? 2 : 1) }
   }
 }
 
@@ -84,18 +88,20 @@ export class Table {
   next(text, at, line, last) {
     const row = cellsAt(text, at, line, last, this.#layout)
     if (!row) return -1
-    const { cells, end } = row
+    const { cells, bare, end } = row
     const used = usedOf(cells)
     if (used === 0) {
       this.#reading.skip('blank', line, '')
       if (this.#names.length > 1) this.#notes ??= []
     } else if (line < this.#layout.line) this.#reading.skip('above', line, text.slice(at, end))
     else if (this.#names.length === 0) this.#begin(cells, line)
+    else if (used === 1 && this.#names.length > 1 && ROW_COUNT.test(cells[0]))
+      (this.#notes ??= []).push({ cells, line })
     else if (used === 1 && this.#notes && this.#notes.length < FOOTER_MAX) this.#notes.push({ cells, line })
     else {
       for (const note of this.#notes ?? []) this.#add(note.cells, note.line)
       this.#notes = null
-      this.#add(cells, line)
+      this.#add(cells, line, this.#layout.hasNulls ? bare : [])
     }
     return end
   }
@@ -104,12 +110,12 @@ export class Table {
     for (const { cells, line } of this.#notes ?? []) this.#reading.skip('below', line, cells[0])
   }
 
-  /** @param {string[]} cells @param {number} line */
-  #add(cells, line) {
+  /** @param {string[]} cells @param {number} line @param {number[]} [nulls] */
+  #add(cells, line, nulls = []) {
     const [columns, keys] = [this.#names, this.#keys]
-    if (cells.length < columns.length || usedOf(cells) > columns.length)
-      return this.#reading.skip('cells', line, cells.join(this.#layout.delimiter))
-    this.#reading.rows.push(new TableRow(columns, keys, cells))
+    if (usedOf(cells) > columns.length) return this.#reading.skip('cells', line, cells.join(this.#layout.delimiter))
+    const values = nulls.length ? cells.map((cell, at) => (nulls.includes(at) ? null : cell)) : cells
+    this.#reading.rows.push(new TableRow(columns, keys, values, line))
   }
 
   /** Names the columns. @param {string[]} cells of the first row @param {number} line */
@@ -138,8 +144,9 @@ class TableRow {
   #keys
   #cells
 
-  /** @param {string[]} columns @param {string[]} keys @param {string[]} cells */
-  constructor(columns, keys, cells) {
+  /** @param {string[]} columns @param {string[]} keys @param {(string | null)[]} cells @param {number} line */
+  constructor(columns, keys, cells, line) {
+    this.line = line
     this.columns = columns
     this.#keys = keys
     this.#cells = cells
@@ -147,7 +154,7 @@ class TableRow {
 
   /** The JSON text is written by hand, because an object would put a column named "2" before one named "b". */
   get value() {
-    return `{${this.#keys.map((key, at) => key + JSON.stringify(this.#cells[at])).join(',')}}`
+    return `{${this.#keys.map((key, at) => key + JSON.stringify(this.#cells[at] ?? null)).join(',')}}`
   }
 
   /** @param {string} column @returns {string | null} */

@@ -64,6 +64,7 @@ export function encodingOf(head) {
   const begins = (/** @type {number[]} */ bytes) => bytes.every((byte, at) => head[at] === byte)
   const other = NO_TEXT.find(([, bytes]) => begins(bytes))
   if (other) throw new ParseError(other[0], 0)
+  if (begins([0xef, 0xbb, 0xbf])) return 'utf-8'
   if (begins([0xff, 0xfe])) return 'utf-16le'
   if (begins([0xfe, 0xff])) return 'utf-16be'
   // In UTF-16 each ASCII character has a zero byte, always on the same side. Other text has hardly any.

@@ -140,3 +140,12 @@ function memberText(text, name) {
   }
   return found
 }
+
+/** @type {Record<string, string>} */
+const ESCAPED = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' }
+
+/** Replaces each escape with the character that it stands for. @param {string} text need not be valid */
+export const withoutEscapes = (text) =>
+  text.replace(/\\(?:u([\da-fA-F]{4})|(.))/g, (_, code, character) =>
+    code ? String.fromCharCode(parseInt(code, 16)) : (ESCAPED[character] ?? character),
+  )

@@ -21,6 +21,7 @@ export function jsonRow(text, line) {
   const members = value[0] === '{' ? parsed : {}
   return {
     value,
+    line,
     columns: Object.keys(members),
     textOf(column) {
       const member = Object.hasOwn(members, column) ? members[column] : null

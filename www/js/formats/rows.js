@@ -1,20 +1,25 @@
-// Reads a file as records: a table (CSV, TSV), JSON, or lines of text. Each line is a record, the header, or is reported
+// Reads a file as records: a table (CSV, TSV), JSON, lines of text, or what the message list has saved. Each line is a record, the header, or is reported
 // as skipped; an error names its line. Files may have any length, because only the current row is kept.
 import { Table } from './csv.js'
 import { layoutOf } from './csv-layout.js'
 import { textOf } from './encoding.js'
 import { JsonValues, jsonRow } from './json.js'
 import { ParseError, ROW_CHARS_MAX, lineEnds } from './parse-error.js'
+import { originalOrder, savedLayout, savedRow } from './saved.js'
 
 /** The number of characters from which the format and a table's layout are detected. */
 const SAMPLE_CHARS = 256 * 1024
 /** The most skipped rows that are named for each cause, and the most characters of each. */
 const [NAMED_MAX, NAMED_CHARS] = [5, 80]
+/** The most bytes of saved records that are held at once. A larger file is read several times. */
+const HELD_BYTES = 96 << 20
 
 /**
  * A row, which becomes a record.
  * @typedef {object} Row
  * @property {string} value the record's value, with the file's own text
+ * @property {number} line
+ * @property {import('./saved.js').Saved} [saved] the whole record, if the file is a saved one
  * @property {string[]} columns
  * @property {(column: string) => string | null} textOf a column's text; null if its value is null or missing
  *
@@ -23,8 +28,8 @@ const [NAMED_MAX, NAMED_CHARS] = [5, 80]
  *   Returns its end, or -1 if it needs more text
  * @property {(line: number) => void} [end]
  *
- * @typedef {'table' | 'json' | 'lines'} Format
- * @typedef {'blank' | 'above' | 'below' | 'cells' | 'outside'} Cause
+ * @typedef {'table' | 'json' | 'lines' | 'saved'} Format
+ * @typedef {'blank' | 'above' | 'below' | 'cells' | 'outside' | 'marker' | 'aborted' | 'cut'} Cause
  *
  * @typedef {object} Options each one replaces what is detected
  * @property {string} [encoding]
@@ -33,12 +38,14 @@ const [NAMED_MAX, NAMED_CHARS] = [5, 80]
  * @property {string} [list] the path of the list whose entries are the records; '' for the whole JSON object
  * @property {AbortSignal} [signal]
  * @property {number} [sliceBytes]
+ * @property {number} [heldBytes]
  */
 
 /** One reading of a file. Its fields are complete when `parts` has ended. */
 export class Reading {
   #file
   #options
+  /** How the rows of a saved file are written. @type {Format | undefined} */ #syntax
   /** @type {Format | undefined} */ format
   /** @type {boolean | undefined} */ hasHeader
   /** @type {string | undefined} */ list
@@ -57,11 +64,76 @@ export class Reading {
   /** The rows in groups, with the number of bytes read so far. */
   async *parts() {
     let isEmpty = true
-    for await (const bytes of this.#feed(await this.#parser())) {
-      isEmpty &&= this.rows.length === 0
-      yield { rows: this.rows.splice(0), bytes }
+    for await (const part of (await this.#isSaved()) ? this.#savedParts() : this.#fileParts()) {
+      isEmpty &&= part.rows.length === 0
+      yield part
     }
     if (isEmpty) throw new ParseError(this.hasHeader ? 'onlyHeader' : 'noRow', 0)
+  }
+
+  /** The rows in the file's order. */
+  async *#fileParts() {
+    for await (const bytes of this.#feed(await this.#parser())) yield { rows: this.rows.splice(0), bytes }
+  }
+
+  /** A saved table is told by its header, and saved JSON by its first row. */
+  async #isSaved() {
+    const { format } = this.#options
+    if (format && format !== 'saved') return false
+    const { sample } = await this.#sample()
+    if (savedLayout(sample)) this.#syntax = 'table'
+    else if (format || (/^\s*(\[\s*)?\{/.test(sample) && /"(offset|position)"/.test(sample))) {
+      const trial = new Reading(this.#file, { ...this.#options, format: 'json', list: '' })
+      try {
+        for await (const { rows } of trial.#fileParts()) if (rows.length && savedRow(rows[0], false)) break
+        this.#syntax = 'json'
+      } catch (error) {
+        if (!(error instanceof ParseError)) throw error
+        if (format) throw new ParseError('notSaved', error.line)
+      }
+    }
+    if (this.#syntax) this.format = 'saved'
+    return Boolean(this.#syntax)
+  }
+
+  /** The rows of a saved file in the file's order, each with its place. @param {Reading} reading notes what is skipped */
+  async *#savedRows(reading) {
+    reading.#syntax = this.#syntax
+    let at = 0
+    for await (const { rows, bytes } of reading.#fileParts())
+      yield { bytes, rows: rows.map((row) => ({ at: at++, ...savedRow(row, this.#syntax === 'table') })) }
+  }
+
+  /** The rows of a saved file in their original order, which is known only at the file's end. */
+  async *#savedParts() {
+    const { heldBytes = HELD_BYTES } = this.#options
+    /** @type {import('./saved.js').Entry[]} */ const entries = []
+    /** By their places in the file. @type {Map<number, Row>} */ let held = new Map()
+    let size = 0
+    for await (const { rows, bytes } of this.#savedRows(this)) {
+      for (const { at, row, entry } of rows) {
+        entries.push(entry)
+        if ((size += entry.chars) <= heldBytes) held.set(at, row)
+      }
+      yield { rows: [], bytes: Math.floor(bytes / 2) }
+    }
+    const order = originalOrder(entries, (cause, line) => this.skip(cause, line, ''))
+    for (let next = 0; next < order.length;) {
+      if (!held.has(order[next])) {
+        const wanted = new Set()
+        for (size = 0; next + wanted.size < order.length && size < heldBytes;) {
+          size += entries[order[next + wanted.size]].chars
+          wanted.add(order[next + wanted.size])
+        }
+        held = new Map()
+        for await (const { rows } of this.#savedRows(new Reading(this.#file, this.#options)))
+          for (const { at, row } of rows) if (wanted.has(at)) held.set(at, row)
+      }
+      const rows = []
+      for (let row; rows.length < 1000 && (row = held.get(order[next])); next++) rows.push(row)
+      if (!rows.length) throw new ParseError('notSaved', entries[order[next]].line)
+      yield { rows, bytes: Math.ceil((this.#file.size * (1 + next / order.length)) / 2) }
+    }
   }
 
   /** @param {Cause} cause @param {number} line @param {string} text */
@@ -71,16 +143,21 @@ export class Reading {
     if (rows.count++ < NAMED_MAX) rows.first.push({ line, text: text.slice(0, NAMED_CHARS).trim() })
   }
 
-  /** @returns {Promise<Parser>} */
-  async #parser() {
+  async #sample() {
     let sample = ''
     for await (const { text } of textOf(this.#file, this.#options)) if ((sample += text).length > SAMPLE_CHARS) break
-    const isCut = sample.length > SAMPLE_CHARS
-    sample = sample.slice(0, SAMPLE_CHARS)
+    return { sample: sample.slice(0, SAMPLE_CHARS), isCut: sample.length > SAMPLE_CHARS }
+  }
+
+  /** @returns {Promise<Parser>} */
+  async #parser() {
+    const { sample, isCut } = await this.#sample()
+    const saved = this.#syntax === 'table' && savedLayout(sample)
+    if (saved) return new Table(saved, this)
     const ending = this.#file.name.toLowerCase().split('.').pop() ?? ''
-    this.format ??= formatOf(ending, sample, isCut)
-    if (this.format === 'lines') return this.#lines((value) => ({ value, columns: [], textOf: () => null }))
-    if (this.format === 'table') {
+    const format = this.#syntax ?? (this.format ??= formatOf(ending, sample, isCut))
+    if (format === 'lines') return this.#lines((value, line) => ({ value, line, columns: [], textOf: () => null }))
+    if (format === 'table') {
       const layout = layoutOf(sample, isCut)
       this.hasHeader = this.#options.hasHeader ?? layout.hasHeader
       return new Table({ ...layout, hasHeader: this.hasHeader }, this)
@@ -96,6 +173,7 @@ export class Reading {
     }
     if (survey.second === 'nextLine') return this.#lines(jsonRow)
     if (isList) return new JsonValues((this.list = '.'), this)
+    if (this.#syntax) return new JsonValues((this.list = ''), this)
     if (!survey.second) this.lists = survey.lists
     const [longest] = this.lists.filter(({ hasObjects }) => hasObjects).sort((a, b) => b.count - a.count)
     this.list = this.#options.list ?? (isNamedLines ? '' : (longest?.path ?? ''))

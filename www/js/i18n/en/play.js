@@ -141,7 +141,6 @@ export default {
   'live.ledger.scope': 'The count began at {since}, when the page was loaded.',
   'live.ledger.limits':
     'The ledger leaves out transactions, and clients in other tabs, in programs and under Code. Records removed by retention or compaction do not count as lost. A loss stays counted even if an unclean election brings the record back.',
-  'live.trace': 'Trace',
   'live.trace.of': 'Trace of offset {offset} in partition {partition}',
   'live.trace.open': 'Show its key and value',
   'live.trace.after': '+{ms} ms',

@@ -11,7 +11,7 @@ export default {
   'produce.title': 'Files, headers and generators',
   'produce.lead': 'Records with the same key stay in order, in one partition.',
   'produce.byHand': 'One record',
-  'produce.noTopic': 'There is no topic to write to yet. A generator or a sample creates its own.',
+  'produce.noTopic': 'There is no topic to write to yet. A generator or a sample creates its own topic.',
   'produce.makeTopic': 'Create a topic',
   'produce.byKey': 'by key',
   'produce.noKey': 'no key',
@@ -25,9 +25,11 @@ export default {
   'produce.reservedTopic': 'Kafka reserves this name. Choose another one.',
   'produce.wrongTopic': 'Use up to 249 letters (A–Z, a–z), digits, dots, dashes and underscores.',
   'produce.target.key': 'Its key hashes (murmur2) to partition {partition} of {count}.',
-  'produce.target.chosen': 'To partition {partition}, as you chose.',
-  'produce.target.none':
-    'Without a key the producer fills a batch for one of the {count} partitions, then moves on to another.',
+  'produce.target.chosen': 'It goes to partition {partition}, as you chose.',
+  'produce.target.none': {
+    one: "Without a key, it goes to the topic's {count} partition.",
+    other: 'Without a key the producer fills a batch for one of the {count} partitions, then moves on to another.',
+  },
   'produce.target.leader': 'Broker {id} leads it.',
   'produce.target.noLeader': 'It has no leader right now: the producer waits for one.',
   'produce.send': 'Send',
@@ -137,8 +139,8 @@ export default {
     other: 'Skipped {count} lines below the table',
   },
   'produce.skipped.cells': {
-    one: 'Skipped {count} row with more or fewer cells than the table has columns',
-    other: 'Skipped {count} rows with more or fewer cells than the table has columns',
+    one: 'Skipped {count} row with more cells than the table has columns',
+    other: 'Skipped {count} rows with more cells than the table has columns',
   },
   'produce.skipped.outside': {
     one: 'Skipped {count} member outside the list',
@@ -161,7 +163,26 @@ export default {
   'produce.importing': 'Importing {name} as {topic}…',
   'produce.import.checking': 'Checking {name}: {done} of {of}…',
   'produce.import.writing': 'Writing {name}: {done} of {of}…',
-  'produce.imported': 'Imported {topic}: {records} records in {count} partitions; their offsets are the same.',
-  'produce.importedAnew': 'Imported {topic}: {records} records in {count} partitions; they have new offsets.',
+  'produce.imported':
+    'Imported {topic}: {records} {records:record|records} in {count} {count:partition|partitions}; their offsets are the same.',
+  'produce.importedAnew':
+    'Imported {topic}: {records} {records:record|records} in {count} {count:partition|partitions}; they have new offsets.',
   'produce.notImported': 'Not imported. {reason}',
+  'produce.format.saved': 'saved records',
+  'produce.unread.notSaved': 'this is not a record as Save writes it.',
+  'produce.skipped.marker': { one: 'Skipped {count} transaction marker', other: 'Skipped {count} transaction markers' },
+  'produce.skipped.aborted': {
+    one: 'Skipped {count} record of an aborted transaction',
+    other: 'Skipped {count} records of aborted transactions',
+  },
+  'produce.skipped.cut': {
+    one: 'Skipped {count} message whose body was saved only in part',
+    other: 'Skipped {count} messages whose bodies were saved only in part',
+  },
+  'produce.keepsTimes': 'Keep their timestamps',
+  'produce.saved.partitions': 'The records go to their original partitions, oldest first.',
+  'produce.saved.fewerPartitions':
+    'This topic has too few partitions, so each key chooses its partition again. The oldest records go first.',
+  'produce.saved.retention': 'The topic deletes records whose timestamps are older than its retention time.',
+  'produce.saved.noRetention': 'The new topic gets retention.ms=-1, so that it keeps old records.',
 }

@@ -69,8 +69,9 @@ export default {
   'records.offsetOutside': 'Outside the log: it has offsets {from} to {to}.',
   'records.nothingSince': 'No record since {time}.',
   'records.searching': 'Searching…',
-  'records.searched': 'Searched {done} of {of} offsets, {found} found…',
-  'records.searchFull': 'The first {count} matches among {looked} records. Save gets all of them.',
+  'records.searched': 'Searched {done} of {of} {of:offset|offsets}, {found} found…',
+  'records.searchFull':
+    'The first {count} {count:match|matches} among {looked} {looked:record|records}. Save gets all of them.',
   'records.atColumn': 'Column {column}: {why}',
   'records.wrong.stray': '‘{found}’ is not expected here.',
   'records.wrong.openText': 'this text has no closing quote.',
@@ -79,7 +80,7 @@ export default {
   'records.wrong.noOperator': 'a comparison is missing before ‘{found}’: =, !=, <, >, contains…',
   'records.wrong.noBracket': 'a closing bracket is missing before ‘{found}’.',
   'records.wrong.noName': '‘{found}’ is not a name.',
-  'records.wrong.noHeaderName': 'the name of the header is missing: header.name',
+  'records.wrong.noHeaderName': 'a name is missing: {found}.name',
   'records.wrong.noPath': '‘{found}’ is a number and has no fields.',
   'records.wrong.tooShort': 'the expression ends too early.',
   'records.wrong.tooDeep': 'too many nested brackets or steps of a path: the limit is {depth}.',
@@ -107,12 +108,12 @@ export default {
   'records.bit.deleteHorizon': 'with a delete horizon',
   'records.field.baseOffset':
     'The offset of the first record. The leader writes it when it appends the batch; all other offsets are deltas from it.',
-  'records.field.batchLength': 'The number of bytes after this field. It tells where the next batch begins.',
+  'records.field.batchLength': 'The number of bytes after this field, which shows where the next batch begins.',
   'records.field.partitionLeaderEpoch':
     'The epoch of the leader that appended the batch. After an election, followers use it to find where to truncate their logs.',
   'records.field.magic': 'The version of the format: 2 since Kafka 0.11.',
   'records.field.crc':
-    'A checksum (CRC-32C) of all bytes from the attributes on. It leaves out the fields before, because the leader sets them.',
+    'A CRC-32C checksum of everything from the attributes onwards. It leaves out the earlier fields, because the leader sets them.',
   'records.field.attributes':
     'Bits 0 to 2: codec. 3: timestamp type. 4: transactional. 5: control batch. 6: delete horizon.',
   'records.field.lastOffsetDelta':
@@ -126,7 +127,7 @@ export default {
   'records.field.baseSequence': 'The sequence number of the first record, counted by the producer for each partition.',
   'records.field.recordCount': 'The number of records in the batch.',
   'records.field.records':
-    'The records, compressed together: that is why a batch compresses better than its records one by one.',
+    'The records, compressed together. This compresses better than handling each record separately.',
   'records.field.otherRecord': 'A record far from the selected one.',
   'records.recordField.length':
     'The number of bytes after this field. A varint: 7 bits per byte, zigzag encoded, so that small numbers are short.',
@@ -135,7 +136,7 @@ export default {
   'records.recordField.offsetDelta': "The offset minus the batch's base offset.",
   'records.recordField.keyLength': 'The length of the key in bytes. -1 is null, 0 is empty.',
   'records.recordField.key':
-    'The key: its hash chose the partition, and compaction keeps the latest record of each key.',
+    'The key. Its hash determines the partition, and compaction keeps the latest record for each key.',
   'records.recordField.valueLength': 'The length of the value in bytes. -1 is null: a tombstone.',
   'records.recordField.value': 'The value. Kafka does not interpret its bytes.',
   'records.recordField.headerCount': 'The number of headers that follow.',
@@ -149,7 +150,7 @@ export default {
   'records.orOffset': 'Or offset',
   'records.goTo': 'Go to…',
   'records.goToTitle': 'Go to a record',
-  'records.timeHint': 'Opens the first record since that time.',
+  'records.timeHint': 'This opens the first record at or after that time.',
   'records.order': 'Order',
   'records.first.newest': 'Newest first',
   'records.first.oldest': 'Oldest first',
@@ -157,7 +158,7 @@ export default {
   'records.kind.filter': 'Filter',
   'records.countAtMost': { one: 'at most {count} record (compacted)', other: 'at most {count} records (compacted)' },
   'records.live': 'Live',
-  'records.waiting': { one: '{count} newer record waits', other: '{count} newer records wait' },
+  'records.waiting': { one: '{count} newer record waiting', other: '{count} newer records waiting' },
   'records.unseen': { one: '{count} new record', other: '{count} new records' },
   'records.send': 'Send records',
   'records.noneYet': 'Partition {partition} has no record at offset {offset} yet.',
@@ -169,5 +170,6 @@ export default {
     'For spreadsheets. A text that begins with =, +, - or @ gets an apostrophe, so that it is not run as a formula.',
   'records.saving': 'Saving…',
   'records.saved': { one: 'Saved {count} record: {name}, {size}.', other: 'Saved {count} records: {name}, {size}.' },
-  'records.tooLarge': 'The file would be larger than {size}. Choose a partition, or search first.',
+  'records.tooLarge': 'The file would be larger than {size}. Search first, or choose fewer messages.',
+  'records.opening': 'Opening the message…',
 }

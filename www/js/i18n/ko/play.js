@@ -105,7 +105,6 @@ export default {
   'live.ledger.scope': '페이지를 연 {since}부터 센 결과입니다.',
   'live.ledger.limits':
     '다른 탭과 프로그램, 코드 화면의 클라이언트와 트랜잭션은 세지 않습니다. 보존 정책과 컴팩션에 따른 삭제는 유실이 아닙니다. 한 번 센 유실은 언클린 선출로 레코드가 돌아와도 그대로 남습니다.',
-  'live.trace': '추적',
   'live.trace.of': '파티션 {partition}, 오프셋 {offset} 추적',
   'live.trace.open': '키와 값 보기',
   'live.trace.after': '+{ms}밀리초',

@@ -17,7 +17,7 @@ export default {
   'produce.noKey': '키 없음',
   'produce.noKeyShort': '(키 없음)',
   'produce.tombstone': '값 없음(툼스톤, tombstone)',
-  'produce.tombstoneHint': '압축 정리(compaction)되는 토픽에서는 값 없는 레코드가 그 키를 삭제합니다.',
+  'produce.tombstoneHint': '컴팩션되는 토픽에서는 값 없는 레코드가 그 키를 삭제합니다.',
   'produce.headers': '헤더, acks, 툼스톤',
   'produce.headersLabel': '한 줄에 하나씩, 이름: 값',
   'produce.wrongHeader': '{line}번째 줄: 이름, 콜론(:), 값 순서로 쓰세요.',
@@ -120,7 +120,7 @@ export default {
   'produce.skipped.blank': '빈 줄 {count}개를 건너뛰었습니다',
   'produce.skipped.above': '표 위의 {count}줄을 건너뛰었습니다',
   'produce.skipped.below': '표 아래의 {count}줄을 건너뛰었습니다',
-  'produce.skipped.cells': '칸 수가 표와 맞지 않는 {count}행을 건너뛰었습니다',
+  'produce.skipped.cells': '칸이 표의 열보다 많은 {count}행을 건너뛰었습니다',
   'produce.skipped.outside': '목록 밖의 항목 {count}개를 건너뛰었습니다',
   'produce.line': '{line}번째 줄',
   'produce.unread.onlyHeader': '열 이름 아래에 읽을 수 있는 행이 없습니다.',
@@ -141,4 +141,15 @@ export default {
   'produce.importedAnew':
     '{topic} 토픽을 가져왔습니다: 파티션 {count}개, 레코드 {records}개. 오프셋은 새로 매겨졌습니다.',
   'produce.notImported': '가져오지 못했습니다. {reason}',
+  'produce.format.saved': '저장한 레코드',
+  'produce.unread.notSaved': '저장 기능이 쓰는 형식의 레코드가 아닙니다.',
+  'produce.skipped.marker': '트랜잭션 마커 {count}개를 건너뛰었습니다',
+  'produce.skipped.aborted': '중단된 트랜잭션의 레코드 {count}개를 건너뛰었습니다',
+  'produce.skipped.cut': '본문이 일부만 저장된 메시지 {count}개를 건너뛰었습니다',
+  'produce.keepsTimes': '타임스탬프 유지',
+  'produce.saved.partitions': '레코드는 오래된 것부터 원래의 파티션으로 갑니다.',
+  'produce.saved.fewerPartitions':
+    '이 토픽은 파티션이 부족해서 키에 따라 파티션을 다시 정합니다. 오래된 레코드부터 보냅니다.',
+  'produce.saved.retention': '타임스탬프가 토픽의 보존 기간보다 오래된 레코드는 삭제됩니다.',
+  'produce.saved.noRetention': '새 토픽은 오래된 레코드도 보존하도록 retention.ms=-1로 만듭니다.',
 }

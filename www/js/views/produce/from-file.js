@@ -10,12 +10,11 @@ import { app } from '../../app.js'
 import { host } from '../../host.js'
 import { bytes, explain, lang, number, t } from '../../i18n/index.js'
 import { EncodingError } from '../../formats/encoding.js'
-import { ParseError } from '../../formats/parse-error.js'
 import { Reading } from '../../formats/rows.js'
 import { checkSize, unpackInSteps } from '../../../sdk/archive.js'
 import { ensureTopic } from '../../work/generators.js'
 import { commandsOf } from '../../commands/index.js'
-import { PREVIEW_ROWS, header, preview, skipped } from './preview.js'
+import { PREVIEW_ROWS, header, preview, skipped, whyNot } from './preview.js'
 import { recordsLink, topicOf } from './topic.js'
 
 /** The most rows of one send, and the characters after which it takes no more. */
@@ -31,7 +30,9 @@ const SAMPLES = [
 ]
 /** The number of columns among which a key is proposed. */
 const KEYS_TRIED = 10
-const FORMATS = ['table', 'json', 'lines']
+/** The most partitions of a topic that is created for saved records. */
+const PARTITIONS_MAX = 1000
+const FORMATS = ['table', 'json', 'lines', 'saved']
 
 /**
  * @typedef {import('../../formats/rows.js').Row} Row
@@ -43,7 +44,9 @@ const FORMATS = ['table', 'json', 'lines']
  * @property {Row[]} first the rows of the preview
  * @property {Set<string>} columns
  * @property {number} count of the records; 0 while the file is checked, and after an error
+ * @property {number} partitions that saved records need; 0 for another file
  * @property {unknown} [error]
+ * @typedef {import('../../../sdk/index.js').MessageInput & { value: string | Uint8Array | null }} Message
  * @typedef {{ name: string, files: Record<string, Uint8Array> }} Archive
  */
 
@@ -56,7 +59,7 @@ class FromFile extends View {
     /** @type {Checked | null} */ this.checked = null
     /** An exported topic. @type {Archive | null} */ this.archive = null
     /** The topic that got the records of the file. */ this.filled = ''
-    this.form = new Form(this, { topic: '', key: '' }, { topic: topicName })
+    this.form = new Form(this, { topic: '', key: '', keepsTimes: true }, { topic: topicName })
     this.readAs = new Form(this, { encoding: '', format: '', hasHeader: false, list: '' })
     this.job = new Job(this)
     this.producer = app.kafka.producer()
@@ -67,7 +70,7 @@ class FromFile extends View {
     return html`<section class="panel">
       <h2>${t('produce.fromFile')}</h2>
       ${dropZone({ label: t('produce.drop'), disabled: job.running, take: (file) => this.#open(file) })}
-      ${app.source.isFar || host ? '' : this.#samples()}
+      ${app.source.can('demos') && !host ? this.#samples() : ''}
       ${checked?.reading.format ? html`${this.#choices(checked)} ${skipped(checked.reading)}` : ''}
       ${checked?.count ? this.#fileForm(checked) : ''}${archive ? this.#topicForm('import', t('produce.import'), () => this.#import(archive)) : ''}
       ${job.view('file')} ${checked?.error instanceof EncodingError ? this.#encodingForm(checked, checked.error) : ''}
@@ -131,9 +134,25 @@ class FromFile extends View {
             disabled: this.job.running,
             options: keys,
           })
-        : '',
+        : checked.partitions
+          ? field(this.form, 'keepsTimes', {
+              label: t('produce.keepsTimes'),
+              type: 'checkbox',
+              disabled: this.job.running,
+            })
+          : '',
       isJson ? copyAs(commandsOf([{ what: 'produceFile', given: [file.name, topic, key, reading.list ?? ''] }])) : '',
-    ])}`
+    ])}
+    ${checked.partitions ? html`<p class="hint" data-saved>${this.#savedHint(checked.partitions)}</p>` : ''}`
+  }
+
+  /** What becomes of the partitions and timestamps of saved records. @param {number} needed partitions */
+  #savedHint(needed) {
+    const { topic, keepsTimes } = this.form.values
+    const { length: count } = app.store.sources.partitions(topic)
+    const fits = needed <= (count || PARTITIONS_MAX)
+    const times = keepsTimes ? t(count ? 'produce.saved.retention' : 'produce.saved.noRetention') : ''
+    return `${t(fits ? 'produce.saved.partitions' : 'produce.saved.fewerPartitions')} ${times}`
   }
 
   /** @param {string} name @param {string} action @param {() => void} start @param {unknown[]} around what stands before and after the button */
@@ -173,13 +192,14 @@ class FromFile extends View {
     return this.job.run(t('produce.checking', { name }), async ({ signal, progress }) => {
       const reading = new Reading(file, { ...options, signal })
       /** @type {Checked} */
-      const checked = { file, options, reading, first: [], columns: new Set(), count: 0 }
+      const checked = { file, options, reading, first: [], columns: new Set(), count: 0, partitions: 0 }
       if (this.checked) this.checked = { ...this.checked, options, count: 0, error: null }
       const { first, columns } = checked
       try {
         for await (const { rows, bytes } of reading.parts()) {
           for (const row of rows) {
             if (checked.count++ < PREVIEW_ROWS) first.push(row)
+            checked.partitions = Math.max(checked.partitions, (row.saved?.partition ?? -1) + 1)
             for (const column of row.columns) if (column && columns.size < COLUMNS_OFFERED) columns.add(column)
           }
           progress(bytes, size, t('produce.checkingPart', { name, done: { bytes }, of: { bytes: size } }))
@@ -212,17 +232,25 @@ class FromFile extends View {
   }
 
   /** Produces the rows. The job shows the progress. @param {Checked} checked */
-  #produce({ file, count: of, options }) {
-    const { topic, key } = this.form.values
+  #produce({ file, count: of, options, partitions: needed }) {
+    const { topic, key, keepsTimes } = this.form.values
     const started = performance.now()
     let acked = 0
     this.job.run(
       t('produce.producing', { name: file.name, topic }),
       async ({ signal, progress }) => {
-        await ensureTopic(topic)
+        const count = needed ? await ensureTopicOf(topic, Math.min(needed, PARTITIONS_MAX), keepsTimes) : 0
+        if (!needed) await ensureTopic(topic)
+        /** @param {Row} row @returns {Message} */
+        const messageOf = (row) => {
+          if (!row.saved) return { key: key ? row.textOf(key) : null, value: row.value }
+          const { partition, timestamp, queued: _, ...content } = row.saved
+          const isPlaced = partition !== null && (needed <= count || content.key === null)
+          return { ...content, ...(isPlaced && { partition: partition % count }), ...(keepsTimes && { timestamp }) }
+        }
         app.store.selectedTopic = topic
         for await (const { rows } of new Reading(file, { ...options, signal }).parts()) {
-          for (const messages of batchesOf(rows, key)) {
+          for (const messages of batchesOf(rows, messageOf)) {
             signal.throwIfAborted()
             await this.producer.send({ topic, acks: -1, messages })
             acked += messages.length
@@ -264,15 +292,28 @@ class FromFile extends View {
 customElements.define('tabmq-from-file', FromFile)
 
 /**
- * Each record of a CSV file repeats the header, so a few short rows may be large records.
- * @param {Row[]} rows @param {string} key the column; '' for none
+ * Creates the topic for saved records if it is missing. Resolves with the number of its partitions.
+ * @param {string} topic @param {number} numPartitions @param {boolean} keepsTimes
  */
-function* batchesOf(rows, key) {
-  let [messages, chars] = [/** @type {{ key: string | null, value: string }[]} */ ([]), 0]
+async function ensureTopicOf(topic, numPartitions, keepsTimes) {
+  const replicationFactor = Math.min(3, app.store.model.brokers.size)
+  // Retention would delete old records at once.
+  const configEntries = keepsTimes ? [{ name: 'retention.ms', value: '-1' }] : []
+  const topics = [{ topic, numPartitions, replicationFactor, configEntries }]
+  if (!app.store.model.topics.has(topic) && (await app.admin.createTopics({ topics }))) return numPartitions
+  return (await app.admin.fetchTopicMetadata({ topics: [topic] })).topics[0].partitions.length
+}
+
+/**
+ * Each record of a CSV file repeats the header, so a few short rows may be large records.
+ * @param {Row[]} rows @param {(row: Row) => Message} messageOf
+ */
+function* batchesOf(rows, messageOf) {
+  let [messages, chars] = [/** @type {Message[]} */ ([]), 0]
   for (const row of rows) {
-    const { value } = row
-    messages.push({ key: key ? row.textOf(key) : null, value })
-    chars += value.length
+    const message = messageOf(row)
+    messages.push(message)
+    chars += message.value?.length ?? 0
     if (messages.length < BATCH && chars < BATCH_CHARS) continue
     yield messages
     ;[messages, chars] = [[], 0]
@@ -285,11 +326,4 @@ function keyOf([row, ...others], columns) {
   const differs = (/** @type {string} */ column) => others.some((other) => other.textOf(column) !== row.textOf(column))
   const isShort = (/** @type {string} */ column) => /^[^{[].{0,99}$/.test(row.textOf(column) ?? '')
   return [...columns].slice(0, KEYS_TRIED).find((column) => isShort(column) && differs(column)) ?? ''
-}
-
-/** @param {string} name @param {unknown} error */
-function whyNot(name, error) {
-  if (!(error instanceof ParseError)) return `${name}: ${explain(error)}`
-  const why = t(`produce.unread.${error.code}`, error.params)
-  return error.line ? t('produce.unreadAt', { name, line: String(error.line), why }) : `${name}: ${why}`
 }

@@ -1,6 +1,8 @@
 // What a file gives before it is sent: its first records, and the lines that are skipped.
 import { html } from 'lit'
-import { t } from '../../i18n/index.js'
+import { ParseError } from '../../formats/parse-error.js'
+import { explain, t } from '../../i18n/index.js'
+import { preview as brief } from '../messages/bytes.js'
 
 export const PREVIEW_ROWS = 5
 const [SHOWN_CHARS, HEADER_CHARS] = [500, 80]
@@ -11,6 +13,7 @@ export function preview(rows, key, count) {
     const shown = text?.slice(0, SHOWN_CHARS) ?? t('produce.noKeyShort')
     return html`<td title=${shown}><bdi>${shown}</bdi></td>`
   }
+  const hasKeys = Boolean(key || rows[0]?.saved)
   return html`<table class="file-preview">
     ${
       count > rows.length
@@ -21,7 +24,7 @@ export function preview(rows, key, count) {
     }
     <thead>
       <tr>
-        ${key ? html`<th>${t('record.key')}</th>` : ''}
+        ${hasKeys ? html`<th>${t('record.key')}</th>` : ''}
         <th>${t('record.value')}</th>
       </tr>
     </thead>
@@ -29,7 +32,8 @@ export function preview(rows, key, count) {
       ${rows.map(
         (row) =>
           html`<tr>
-            ${key ? cell(row.textOf(key)) : ''}${cell(row.value)}
+            ${hasKeys ? cell(row.saved ? brief(row.saved.key) : row.textOf(key)) : ''}
+            ${cell(row.saved ? (brief(row.saved.value) ?? 'null') : row.value)}
           </tr>`,
       )}
     </tbody>
@@ -53,7 +57,7 @@ export const skipped = (reading) =>
     const said = t(`produce.skipped.${cause}`, { count })
     return html`<div class="skipped-rows" data-skipped=${cause}>
       ${
-        cause === 'blank'
+        first.every(({ text }) => !text)
           ? html`<p class="note">${said}: ${first.map(lineOf).join(', ')}${more}</p>`
           : html`<p class="note warn">${said}:</p>
               <ul>
@@ -63,3 +67,10 @@ export const skipped = (reading) =>
       }
     </div>`
   })
+
+/** @param {string} name @param {unknown} error */
+export function whyNot(name, error) {
+  if (!(error instanceof ParseError)) return `${name}: ${explain(error)}`
+  const why = t(`produce.unread.${error.code}`, error.params)
+  return error.line ? t('produce.unreadAt', { name, line: String(error.line), why }) : `${name}: ${why}`
+}

@@ -3,11 +3,8 @@ import { html } from 'lit'
 import { host } from '../../host.js'
 import { explain, t } from '../../i18n/index.js'
 import { emptyState } from '../../kit/parts.js'
-import { useStyles } from '../../kit/styles.js'
 import { attempt } from '../../kit/toasts.js'
 import { path, server } from '../../queues/server.js'
-
-useStyles('./queues.css', import.meta.url)
 
 /** The management API's name of the default exchange. */
 export const DEFAULT_EXCHANGE = 'amq.default'

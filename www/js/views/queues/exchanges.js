@@ -1,4 +1,5 @@
 // Inspect: the exchanges, and each one's bindings.
+import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { server } from '../../queues/server.js'
 import { Inspector } from './inspector.js'
@@ -18,13 +19,17 @@ class Exchanges extends Inspector {
     return Promise.all([at('source'), at('destination')])
   }
 
-  /** @param {import('./inspector.js').Entry} entry @param {Binding[][]} bindings */
-  page({ name, type }, [outgoing, incoming]) {
+  /** @param {import('./inspector.js').Entry} entry @param {Binding[][]} bindings @param {unknown} features */
+  page({ name, type }, [outgoing, incoming], features) {
     const isPlain = /^(direct|topic|fanout|headers)$/.test(type)
     return {
       lead: !name ? t('queues.routes.default') : isPlain ? t(`queues.routes.${type}`) : '',
-      main: this.bindings(t('queues.bindings'), outgoing, 'destination'),
-      side: incoming.length ? this.bindings(t('queues.boundTo'), incoming, 'source') : '',
+      main: html`<div class="layout inspect-layout">
+        ${this.bindings(t('queues.bindings'), outgoing, 'destination')}
+        <div class="inspect-side">
+          ${features} ${incoming.length ? this.bindings(t('queues.boundTo'), incoming, 'source') : ''}
+        </div>
+      </div>`,
     }
   }
 }

@@ -1,8 +1,9 @@
 // What Inspect's views of queues and of exchanges share: a list over all virtual hosts, and a page for each entry.
 import { html } from 'lit'
-import { t } from '../../i18n/index.js'
+import { addTexts, t } from '../../i18n/index.js'
 import { emptyState } from '../../kit/parts.js'
 import { navigate } from '../../kit/router.js'
+import { useStyles } from '../../kit/styles.js'
 import '../../kit/table.js'
 import { View } from '../../kit/view.js'
 import { Poll } from '../../queues/poll.js'
@@ -12,18 +13,22 @@ import { exchangeName, keyText } from '../picture/queues/cards.js'
 import { bindingNode } from '../picture/queues/layout.js'
 import { hrefOf, serverNotice, withoutValue } from './common.js'
 import { remove, unbind } from './dialogs.js'
+import { foreignSwitch, markForeign } from './foreign.js'
+
+useStyles('./inspect.css', import.meta.url)
+await addTexts('messages')
 
 /**
  * @typedef {import('../picture/queues/types.js').Binding} Binding
  * @typedef {{ name: string, vhost: string, type: string, arguments: Record<string, unknown>, policy?: string,
  *   effective_policy_definition?: Record<string, unknown>, durable: boolean, auto_delete: boolean, exclusive?: boolean,
- *   internal?: boolean }} Entry a queue or an exchange, as the management API has it
+ *   internal?: boolean, isForeign?: boolean }} Entry a queue or an exchange, as the management API has it
  */
 
 const FLAGS = /** @type {const} */ (['durable', 'exclusive', 'auto_delete', 'internal'])
 
 /** A table of AMQP, such as arguments or headers. @param {Record<string, unknown>} table */
-export const facts = (table) =>
+const facts = (table) =>
   html`<dl class="facts-list mono">
     ${Object.entries(table).map(
       ([name, value]) =>
@@ -35,15 +40,16 @@ export const facts = (table) =>
 /** @template {Entry} Row @template Details */
 export class Inspector extends View {
   static slices = ['page']
-  static properties = { param: {}, query: { attribute: false }, filter: { state: true } }
+  static properties = { param: {}, query: { attribute: false }, filter: { state: true }, showsForeign: { state: true } }
   #kind
   #subject = ''
   /** @type {Poll<{ rows?: Row[], entry?: Row, details?: Details }>} */
   poll = new Poll(this, async () => {
     const address = path`${this.#kind}s/${this.vhost}/${this.param}`
-    if (!this.param) return { rows: await server.api('GET', `${this.#kind}s`) }
-    const [entry, details] = await Promise.all([server.api('GET', address), this.loadDetails(address)])
-    return { entry: /** @type {Row} */ (entry), details }
+    if (!this.param) return { rows: await markForeign(this.#kind, await server.api('GET', `${this.#kind}s`)) }
+    /** @type {Row} */
+    const entry = await server.api('GET', address)
+    return { entry, details: await this.loadDetails(address, entry) }
   })
 
   /** @param {import('./dialogs.js').Kind} kind */
@@ -53,6 +59,7 @@ export class Inspector extends View {
     this.param = ''
     this.query = new URLSearchParams()
     this.filter = ''
+    this.showsForeign = false
   }
 
   get vhost() {
@@ -63,8 +70,8 @@ export class Inspector extends View {
     return this.param
   }
 
-  /** @abstract @param {string} _address of the entry in the management API @returns {Promise<Details | undefined>} */
-  async loadDetails(_address) {
+  /** @abstract @param {string} _address of the entry in the management API @param {Row} _entry @returns {Promise<Details | undefined>} */
+  async loadDetails(_address, _entry) {
     return undefined
   }
 
@@ -73,8 +80,8 @@ export class Inspector extends View {
     return []
   }
 
-  /** @abstract @param {Row} _entry @param {Details} _details @returns {{ lead?: unknown, buttons?: unknown, main: unknown, side?: unknown }} */
-  page(_entry, _details) {
+  /** @abstract @param {Row} _entry @param {Details} _details @param {unknown} _features its panel @returns {{ lead?: unknown, buttons?: unknown, main: unknown }} */
+  page(_entry, _details, _features) {
     return { main: '' }
   }
 
@@ -94,8 +101,10 @@ export class Inspector extends View {
     return html`${serverNotice()}${value.entry && value.details ? this.#entry(value.entry, value.details) : html`${heading}${this.#list(value.rows ?? [])}`}`
   }
 
-  /** @param {Row[]} all */
-  #list(all) {
+  /** @param {Row[]} entries */
+  #list(entries) {
+    const own = entries.filter(({ isForeign }) => !isForeign)
+    const all = this.showsForeign ? entries : own
     const wanted = this.filter.trim().toLowerCase()
     const rows = all.filter(({ name, vhost }) => `${name} ${vhost}`.toLowerCase().includes(wanted))
     /** @type {import('../../kit/table.js').Column<Row>[]} */
@@ -137,16 +146,17 @@ export class Inspector extends View {
         .columns=${columns}
         .empty=${all.length ? '' : emptyState(t('queues.noQueues'), html`<a class="button" href="#/rabbitmq">${t('nav.play')}</a>`)}
       ></tabmq-table>
+      ${foreignSwitch(entries.length - own.length, this)}
     </section>`
   }
 
   /** @param {Row} entry @param {Details} details */
   #entry(entry, details) {
-    const { name, vhost, type, policy, effective_policy_definition: byPolicy = {} } = entry
-    const { lead, buttons, main, side } = this.page(entry, details)
+    const { name, vhost, type } = entry
+    const { lead, buttons, main } = this.page(entry, details, features(entry))
     const deleted = async () => (await remove(vhost, this.#kind, name, type)) && navigate(`#/${this.#kind}s`)
     const isBuiltIn = this.#kind === 'exchange' && /^(amq\.|$)/.test(name)
-    return html`<div class="head queue-head">
+    return html`<div class="head inspect-head">
         <h1><bdi>${exchangeName(name)}</bdi></h1>
         <p class="lead">${lead} ${lastKnown(this.poll.silence)}</p>
         <div class="row">
@@ -154,29 +164,7 @@ export class Inspector extends View {
           ${isBuiltIn ? '' : html`<button type="button" class="danger" data-do="delete" @click=${deleted}>${t('topics.delete')}</button>`}
         </div>
       </div>
-      <div class="layout queue-layout">
-        ${main}
-        <div class="side">
-          <section class="panel" data-panel="arguments">
-            <h2>${t('queues.features')}</h2>
-            <p>${tag(type)}${flags(entry)}</p>
-            <p class="note">${t('queues.vhost')} <a href=${path`#/rabbitmq/${vhost}`}>${vhost}</a></p>
-            ${
-              Object.keys(entry.arguments).length
-                ? html`<h3>${t('queues.arguments')}</h3>
-                    ${facts(entry.arguments)}`
-                : ''
-            }
-            ${
-              policy
-                ? html`<h3>${t('queues.policy', { policy })}</h3>
-                    ${facts(byPolicy)}`
-                : ''
-            }
-          </section>
-          ${side}
-        </div>
-      </div>`
+      ${main}`
   }
 
   /** @param {string} title @param {Binding[]} bindings @param {'source' | 'destination'} end the one that is named */
@@ -237,5 +225,27 @@ const tag = (text) => html`<span class="tag">${text}</span> `
 const flags = (entry) => FLAGS.filter((flag) => entry[flag]).map((flag) => tag(flag.replace('_', '-')))
 
 /** @param {string} kind @param {string} vhost @param {string} name */
-export const link = (kind, vhost, name) =>
-  html`<a class="queue-link" title=${name} href=${hrefOf(kind, vhost, name)}>${exchangeName(name)}</a>`
+const link = (kind, vhost, name) =>
+  html`<a class="inspect-link" title=${name} href=${hrefOf(kind, vhost, name)}>${exchangeName(name)}</a>`
+
+/** @param {Entry} entry */
+function features(entry) {
+  const { vhost, type, policy, effective_policy_definition: byPolicy = {} } = entry
+  return html`<section class="panel" data-panel="arguments">
+    <h2>${t('queues.features')}</h2>
+    <p>${tag(type)}${flags(entry)}</p>
+    <p class="note">${t('queues.vhost')} <a href=${path`#/rabbitmq/${vhost}`}>${vhost}</a></p>
+    ${
+      Object.keys(entry.arguments).length
+        ? html`<h3>${t('queues.arguments')}</h3>
+            ${facts(entry.arguments)}`
+        : ''
+    }
+    ${
+      policy
+        ? html`<h3>${t('queues.policy', { policy })}</h3>
+            ${facts(byPolicy)}`
+        : ''
+    }
+  </section>`
+}

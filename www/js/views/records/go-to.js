@@ -5,13 +5,13 @@ import { openForm } from '../../kit/form-dialog.js'
 import { app, clusterTime } from '../../app.js'
 import { readTime } from '../../formats/time.js'
 import { dateTime, t } from '../../i18n/index.js'
-import { rangesOf } from './list.js'
+import { rangesOf } from './source.js'
 import { Merger, cutAtTime } from './merge.js'
 import { Reader } from './reader.js'
 
 /** @typedef {import('./merge.js').Place} Place */
 
-/** Resolves with the record's place; undefined after Cancel. @param {import('./list.js').Selection} selection */
+/** Resolves with the record's place; undefined after Cancel. @param {import('./source.js').Selection} selection */
 export function goTo(selection) {
   // Each partition has its own offsets.
   const isSingle = selection.partition !== null || app.store.sources.partitions(selection.topic).length === 1
@@ -41,7 +41,7 @@ export function goTo(selection) {
   }).closed
 }
 
-/** @param {import('./list.js').Selection} selection @param {number} time @param {AbortSignal} signal */
+/** @param {import('./source.js').Selection} selection @param {number} time @param {AbortSignal} signal */
 async function firstSince(selection, time, signal) {
   const reader = new Reader(selection.topic, signal)
   const [, since] = await cutAtTime(reader, rangesOf(selection), time)

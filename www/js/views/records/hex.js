@@ -2,11 +2,14 @@
 // shows the field's name, value and purpose. Of a large batch, only the visible lines are in the page.
 import { html } from 'lit'
 import { css } from '../../kit/css.js'
+import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { bytes, dateTime, number, t } from '../../i18n/index.js'
-import { asHex, asText, isDate, preview } from './bytes.js'
+import { asHex, asText, isDate, preview } from '../messages/bytes.js'
 import { HEADER_BYTES, bits, headerFields, recordFields } from './batch-fields.js'
 import { controlField } from './control.js'
+
+useStyles('./hex.css', import.meta.url)
 
 const LINE_PX = 24
 const MARGIN_LINES = 4

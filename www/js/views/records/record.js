@@ -1,89 +1,119 @@
-// One record in full: its key, value and headers, the header of its batch, and the batch's bytes.
+// A Kafka record in the message viewer, with the header of its batch and the batch's bytes.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
-import { copy } from '../../kit/parts.js'
 import { bytes, dateTime, explain, number, t } from '../../i18n/index.js'
 import { inspectBatch } from '../../../sdk/index.js'
-import { SHOWN_BYTES, forms, headersOf, isDate, shown } from './bytes.js'
-import { coordinatorEpochOf, markerOf } from './control.js'
-import { app } from '../../app.js'
 import { isInternalTopic } from '../../state/internal-topics.js'
-import '../play/trace.js'
+import { forms, headersOf, isDate, shown } from '../messages/bytes.js'
+import { factList } from '../messages/viewer.js'
+import { coordinatorEpochOf, markerOf } from './control.js'
+import { RecordHistory } from './history.js'
+import { Reader } from './reader.js'
+import { resendRecord } from './resend.js'
+import { rangesOf } from './source.js'
 import './hex.js'
 
+/** @typedef {import('./reader.js').Row} Row */
+
 class RecordView extends View {
-  static properties = { topic: {}, row: { attribute: false }, chosen: { state: true }, bytesOpen: { state: true } }
+  static tickMs = 500
+  static properties = {
+    topic: {},
+    place: { attribute: false },
+    row: { attribute: false },
+    absence: { state: true },
+    bytesOpen: { state: true },
+  }
   /**
    * The last batch that was shown, decoded.
    * @type {{ raw: Uint8Array, inspected: import('../../../sdk/index.js').InspectedBatch | null, failure: string } |
    *   null}
    */
   #looked = null
+  /** @type {RecordHistory | undefined} */ #history
+  /** True while the record is being read, and when another try would not help. */ #isAsked = false
 
   constructor() {
     super()
-    /** @type {import('./reader.js').Row | null} */ this.row = null
-    /** The user's choice of how to show the key and the value. @type {Record<string, string>} */ this.chosen = {}
     this.topic = ''
+    /** `isLost`: the offset now belongs to another record. @type {import('./merge.js').Place & { isLost?: boolean }} */
+    this.place = { partition: 0, offset: 0 }
+    /** Without it, the record is read as soon as consumers could read it. @type {Row | null} */ this.row = null
+    /** Why there is no `row`. @type {() => string} */ this.absence = () => t('messages.reading')
     this.bytesOpen = false
   }
 
+  /** @param {Map<string, unknown>} changed */
+  willUpdate(changed) {
+    if (changed.has('topic') || changed.has('place')) this.#history = new RecordHistory(this.topic, this.place)
+    if (!this.row && !this.#isAsked && !changed.has('absence')) this.#read()
+  }
+
+  async #read() {
+    const { partition, offset, isLost } = this.place
+    const [range] = rangesOf({ topic: this.topic, partition })
+    if (isLost) return void (this.absence = () => t('messages.lost'))
+    if (!range || offset >= range.to)
+      return void (this.absence = () => t(range ? 'messages.notCommitted' : 'messages.noLeader'))
+    const abort = new AbortController()
+    this.own(() => abort.abort())
+    this.#isAsked = true
+    try {
+      this.row = await new Reader(this.topic, abort.signal).get(this.place)
+      this.absence = () => t('records.noneAt', { partition, offset })
+    } catch (error) {
+      this.absence = () => explain(error)
+      this.#isAsked = false
+    }
+  }
+
   render() {
-    if (!this.row) return ''
-    const { partition, offset, timestamp, key, value, headers, batch, raw } = this.row
-    const names = headersOf(headers)
-    return html` <div class="row spread">
-        <h2 tabindex="-1">${t('records.record', { partition, offset })}</h2>
-        <button
-          type="button"
-          class="icon"
-          aria-label=${t('dialog.close')}
-          @click=${() => this.dispatchEvent(new CustomEvent('close'))}
+    const { topic, place, row } = this
+    /** @type {import('../messages/viewer.js').Message} */
+    const message = {
+      title: t('records.record', { partition: place.partition, offset: place.offset }),
+      history: isInternalTopic(topic) ? undefined : this.#history?.now(row),
+      ...(row ? this.#content(row) : { notes: [this.absence()] }),
+    }
+    return html`<tabmq-message .message=${message}></tabmq-message>`
+  }
+
+  /** @param {Row} row @returns {Partial<import('../messages/viewer.js').Message>} */
+  #content(row) {
+    const { offset, timestamp, key, value, headers, batch, raw } = row
+    const canResend = !batch.control && !isInternalTopic(this.topic)
+    const textOf = (/** @type {Uint8Array} */ one) => shown(one, forms(one)[0] === 'hex' ? 'hex' : 'text')
+    return {
+      lead: !isDate(timestamp)
+        ? t('records.noTime')
+        : html`<time datetime=${new Date(timestamp).toISOString()}>${dateTime(timestamp)}</time> ·
+            ${t(batch.logAppendTime ? 'records.bit.logAppendTime' : 'records.bit.createTime')}`,
+      actions: canResend
+        ? [{ name: 'resend', label: t('messages.resend'), run: () => resendRecord(this.topic, row) }]
+        : [],
+      parts: [
+        { name: 'key', label: t('record.key'), bytes: key, none: t('records.noKey') },
+        { name: 'value', label: t('record.value'), bytes: value, none: t('records.tombstone') },
+      ],
+      warning: batch.control ? html`<p class="note warn" data-control>${controlText(row)}</p>` : '',
+      facts: factList(
+        'headers',
+        t('records.headers'),
+        headersOf(headers).map(([name, one]) => ({ name, text: one && textOf(one) })),
+      ),
+      more: html`<section class="record-part" data-batch>
+          <h3>${t('records.batch')}</h3>
+          ${this.#batch(batch)}
+        </section>
+        <details
+          class="record-part"
+          ?open=${this.bytesOpen}
+          @toggle=${(/** @type {Event & { target: HTMLDetailsElement }} */ event) => this.#toggled(event.target)}
         >
-          ×
-        </button>
-      </div>
-      <p class="rate">
-        ${!isDate(timestamp) ? t('records.noTime') : html`<time datetime=${new Date(timestamp).toISOString()}>${dateTime(timestamp)}</time> · ${t(batch.logAppendTime ? 'records.bit.logAppendTime' : 'records.bit.createTime')}`}
-      </p>
-      ${batch.control ? html`<p class="note warn" data-control>${controlText(this.row)}</p>` : ''}
-      ${this.#data('key', t('record.key'), key)} ${this.#data('value', t('record.value'), value)}
-      <section class="record-part">
-        <h3>${t('records.headers')}</h3>
-        ${
-          names.length
-            ? html`<dl class="facts-list">
-                ${names.map(
-                  ([name, one]) =>
-                    html`<dt><code class="wrap" dir="auto">${name}</code></dt>
-                      <dd>
-                        ${one === null ? html`<span class="rate">null</span>` : html`<code class="wrap" dir="auto">${shown(one, forms(one)[0] === 'hex' ? 'hex' : 'text')}</code>`}
-                      </dd>`,
-                )}
-              </dl>`
-            : html`<p class="rate">${t('records.noHeaders')}</p>`
-        }
-      </section>
-      <section class="record-part" data-batch>
-        <h3>${t('records.batch')}</h3>
-        ${this.#batch(batch)}
-      </section>
-      <details
-        class="record-part"
-        ?open=${this.bytesOpen}
-        @toggle=${(/** @type {Event & { target: HTMLDetailsElement }} */ event) => this.#toggled(event.target)}
-      >
-        <summary>${t('records.bytes', { size: { bytes: raw.length } })}</summary>
-        ${this.bytesOpen ? this.#bytes(batch, raw, offset) : ''}
-      </details>
-      ${
-        app.ledger && !isInternalTopic(this.topic)
-          ? html`<section class="record-part">
-              <h3>${t('live.trace')}</h3>
-              <tabmq-live-trace .topic=${this.topic} .partition=${partition} .offset=${offset}></tabmq-live-trace>
-            </section>`
-          : ''
-      }`
+          <summary>${t('records.bytes', { size: { bytes: raw.length } })}</summary>
+          ${this.bytesOpen ? this.#bytes(batch, raw, offset) : ''}
+        </details>`,
+    }
   }
 
   /** @param {HTMLDetailsElement} details */
@@ -92,61 +122,6 @@ class RecordView extends View {
     await this.updateComplete
     await /** @type {View | null} */ (this.querySelector('tabmq-hex'))?.updateComplete
     if (details.open) details.scrollIntoView({ block: 'nearest' })
-  }
-
-  /** @param {string} name @param {string} label @param {Uint8Array | null} data */
-  #data(name, label, data) {
-    const head = (/** @type {unknown} */ tools) =>
-      html`<div class="row spread">
-        <h3>${label}</h3>
-        ${tools}
-      </div>`
-    if (data === null)
-      return html`<section class="record-part" data-part=${name}>
-        ${head('')}
-        <p class="rate">${name === 'value' ? t('records.tombstone') : t('records.noKey')}</p>
-      </section>`
-    const possible = forms(data)
-    const form = /** @type {'json' | 'text' | 'hex'} */ (
-      possible.find((one) => one === this.chosen[name]) ?? possible[0]
-    )
-    return html`<section class="record-part" data-part=${name}>
-      ${head(
-        html`<div class="row middle forms">
-          <span class="rate">${bytes(data.length)}</span>
-          ${possible.map(
-            (one) =>
-              html`<button
-                type="button"
-                class="small"
-                aria-pressed=${one === form ? 'true' : 'false'}
-                aria-label="${label}: ${t(`records.form.${one}`)}"
-                @click=${() => {
-                  this.chosen = { ...this.chosen, [name]: one }
-                }}
-              >
-                ${t(`records.form.${one}`)}
-              </button>`,
-          )}
-          <button
-            type="button"
-            class="quiet small"
-            aria-label="${label}: ${t('copy.copy')}"
-            @click=${() => copy(shown(data, form, Infinity))}
-          >
-            ${t('copy.copy')}
-          </button>
-        </div>`,
-      )}
-      <pre
-        class="data as-${form}"
-        dir=${form === 'text' ? 'auto' : 'ltr'}
-        tabindex="0"
-        role="region"
-        aria-label=${label}
-      ><code>${shown(data, form)}</code></pre>
-      ${data.length > SHOWN_BYTES ? html`<p class="rate">${t('records.cut', { shown: { bytes: SHOWN_BYTES }, size: { bytes: data.length } })}</p>` : ''}
-    </section>`
   }
 
   /** @param {import('./reader.js').Batch} batch */

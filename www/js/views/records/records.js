@@ -3,33 +3,28 @@
 //   #/records?topic=orders&partition=all&order=oldest&q=latte&kind=filter&record=2-15
 //   #/records?topic=orders&partition=2&offset=15
 import { html } from 'lit'
-import { useStyles } from '../../kit/styles.js'
 import { replaceQuery } from '../../kit/router.js'
 import { View } from '../../kit/view.js'
 import { chooser } from '../../kit/chooser.js'
-import { Form, field } from '../../kit/field.js'
 import { copyAs, emptyState } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 import { commandsOf } from '../../commands/index.js'
 import { isInternalTopic } from '../../state/internal-topics.js'
 import { topicNames } from '../topics/facts.js'
-import { FIELDS } from './filter.js'
+import { FIELDS } from '../messages/filter.js'
+import { NO_SEARCH, Search } from '../messages/search-form.js'
 import { goTo } from './go-to.js'
-import { rangesOf } from './list.js'
 import { Reader } from './reader.js'
-import { testOf, wrongFilter } from './search.js'
+import { RecordSource, rangesOf } from './source.js'
 import './record.js'
-
-useStyles('./records.css', import.meta.url)
 
 /**
  * @typedef {import('./merge.js').Place} Place
- * @typedef {import('./list.js').Selection & { text: string, kind: string }} Selection with the search as it was entered
+ * @typedef {import('./source.js').Selection & { text: string, kind: string }} Selection with the search as it was entered
  */
 
 const ALL = 'all'
-const NO_SEARCH = { test: null, text: '' }
 
 class Records extends View {
   static slices = ['topics', 'page']
@@ -44,11 +39,8 @@ class Records extends View {
     /** @type {Selection} */
     this.selection = { topic: '', partition: null, newestFirst: true, kind: 'text', ...NO_SEARCH }
     /** @type {import('./reader.js').Row | null} */ this.picked = null
-    this.form = new Form(
-      this,
-      { kind: 'text', text: '' },
-      { text: (text, { kind }) => (kind === 'filter' && text.trim() !== '' ? wrongFilter(text) : '') },
-    )
+    this.source = this.#sourceOf(this.selection)
+    this.search = new Search(this, FIELDS.record, (search) => this.#search(search))
   }
 
   /** @param {Map<string, unknown>} changed */
@@ -63,11 +55,12 @@ class Records extends View {
   }
 
   updated() {
-    if (this.#due && this.#list) this.#open(this.#due, true)
+    if (this.#due && this.querySelector('tabmq-message-list')) this.#open(this.#due, true)
   }
 
-  get #list() {
-    return /** @type {import('./list.js').RecordList | null} */ (this.querySelector('tabmq-record-list'))
+  /** @param {Selection} selection */
+  #sourceOf(selection) {
+    return new RecordSource(selection, () => this.#choose({ partition: null }))
   }
 
   #readAddress() {
@@ -78,15 +71,11 @@ class Records extends View {
     const [partition, offset] = (query.get('record')?.split('-') ?? [query.get('partition'), query.get('offset')]).map(
       whole,
     )
-    const text = query.get('q') ?? ''
-    const kind = query.get('kind') === 'filter' ? 'filter' : 'text'
-    Object.assign(this.form.values, { text, kind })
-    const wrong = (this.form.errors.text = text && kind === 'filter' ? wrongFilter(text) : '')
     this.#select({
       topic: query.get('topic') ?? this.selection.topic,
       partition: whole(query.get('partition')),
       newestFirst: query.get('order') !== 'oldest',
-      ...(wrong ? NO_SEARCH : searchOf({ text, kind })),
+      ...this.search.enter(query.get('q') ?? '', query.get('kind') === 'filter' ? 'filter' : 'text'),
     })
     this.#due = typeof offset === 'number' ? { partition: partition ?? 0, offset } : null
   }
@@ -106,10 +95,11 @@ class Records extends View {
   /** Shows another list, without the record and the messages of the previous one. @param {Partial<Selection>} change */
   #select(change) {
     this.selection = { ...this.selection, ...change }
+    this.source = this.#sourceOf(this.selection)
     if (this.selection.topic) app.store.selectedTopic = this.selection.topic
     this.#opening.abort()
     this.picked = null
-    this.form.say('')
+    this.search.form.say('')
   }
 
   /** @param {Partial<Selection>} change */
@@ -118,21 +108,16 @@ class Records extends View {
     this.#writeAddress()
   }
 
-  /** An empty search lists all records again. The open record stays. @param {{ text: string, kind: string }} values */
-  #search(values) {
+  /** An empty search lists all records again, and the open record stays. @param {Partial<Selection>} search */
+  #search(search) {
     const { picked } = this
-    this.#choose(searchOf(values))
+    this.#choose(search)
     if (!this.selection.test) this.#due = picked
-  }
-
-  #endSearch() {
-    this.form.set('text', '')
-    this.#search({ kind: this.selection.kind, text: '' })
   }
 
   async #goTo() {
     const place = await goTo(this.selection)
-    if (place && this.selection.test) this.#endSearch()
+    if (place && this.selection.test) this.search.clear()
     this.#due = place ?? null
     this.requestUpdate()
   }
@@ -146,14 +131,14 @@ class Records extends View {
       const row = await new Reader(this.selection.topic, signal).get({ partition, offset })
       signal.throwIfAborted()
       this.picked = row
-      this.form.say(row ? '' : t('records.noneAt', { partition, offset }))
+      this.search.form.say(row ? '' : t('records.noneAt', { partition, offset }))
       if (!row) return
-      if (reveals) this.#list?.reveal(row)
+      if (reveals) this.source.reveal(row)
       this.#writeAddress()
       await this.updateComplete
       if (matchMedia('(max-width: 1000px)').matches) this.querySelector('.record-panel')?.scrollIntoView()
     } catch (error) {
-      if (!signal.aborted) this.form.say(explain(error), 'bad')
+      if (!signal.aborted) this.search.form.say(explain(error), 'bad')
     }
   }
 
@@ -177,22 +162,20 @@ class Records extends View {
       lack
         ? emptyState(lack)
         : html`<div class="layout records-layout ${this.picked ? 'with-record' : ''}">
-            <tabmq-record-list
+            <tabmq-message-list
               class="panel records-list"
-              .selection=${this.selection}
+              .source=${this.source}
               .picked=${this.picked}
               @open=${(/** @type {CustomEvent<Place>} */ event) => this.#open(event.detail, false)}
-              @all=${() => this.#choose({ partition: null })}
-            ></tabmq-record-list>
-            ${this.picked ? html`<section class="panel record-panel" aria-label=${t('records.oneRecord')}><tabmq-record .topic=${topic} .row=${this.picked} @close=${this.#close}></tabmq-record></section>` : ''}
+            ></tabmq-message-list>
+            ${this.picked ? html`<section class="panel record-panel" aria-label=${t('records.oneRecord')}><tabmq-record .topic=${topic} .place=${this.picked} .row=${this.picked} @close=${this.#close}></tabmq-record></section>` : ''}
           </div>`
     }`
   }
 
   /** @param {number} partitions */
   #tools(partitions) {
-    const { topic, partition, newestFirst, test } = this.selection
-    const isFilter = this.form.values.kind === 'filter'
+    const { topic, partition, newestFirst } = this.selection
     const [first] = rangesOf({ topic, partition: partition ?? 0 })
     const read = {
       topic,
@@ -217,26 +200,13 @@ class Records extends View {
         textOf: (value) => t(`records.first.${value}`),
         choose: (value) => this.#choose({ newestFirst: value === 'newest' }),
       })}
-      <form
-        novalidate
-        class="find"
-        role="search"
-        @submit=${(/** @type {SubmitEvent} */ event) => this.form.submit(event, (values) => this.#search(values))}
-      >
-        ${field(this.form, 'kind', { label: t('records.find'), type: 'select', options: ['text', 'filter'].map((value) => ({ value, label: t(`records.kind.${value}`) })) })}
-        ${field(this.form, 'text', isFilter ? { label: t('records.expression'), mono: true, placeholder: "value.drink = 'latte' and offset > 100", hint: t('records.filterHint', { fields: FIELDS.join(', ') }) } : { label: t('records.text') })}
-        <button class="primary" data-do="search">${t('records.search')}</button>
-        ${test ? html`<button type="button" data-do="browse" @click=${this.#endSearch}>${t('records.back')}</button>` : ''}
-      </form>
+      ${this.search.view({ label: t('records.text'), example: "value.drink = 'latte' and offset > 100" })}
       <div class="row">
         <button type="button" class="quiet" data-do="go-to" @click=${this.#goTo}>${t('records.goTo')}</button>
         ${copyAs(commandsOf([{ what: 'consume', given: [read] }]))}
       </div>
-      ${this.form.note('record')}
+      ${this.search.form.note('record')}
     </div>`
   }
 }
 customElements.define('tabmq-records', Records)
-
-/** @param {{ text: string, kind: string }} values */
-const searchOf = ({ text, kind }) => (text.trim() === '' ? NO_SEARCH : { text, kind, test: testOf(kind, text) })

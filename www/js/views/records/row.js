@@ -1,7 +1,7 @@
 // A record as one line of a list.
 import { html, nothing } from 'lit'
 import { dateTime, number, t, time } from '../../i18n/index.js'
-import { headersOf, isDate, preview } from './bytes.js'
+import { headersOf, isDate, preview } from '../messages/bytes.js'
 import { markerOf } from './control.js'
 
 /** @typedef {ReturnType<typeof brief>} Brief */

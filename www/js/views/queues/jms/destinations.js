@@ -1,71 +1,110 @@
-// Inspect: what ActiveMQ's web console has. `#/destinations/NAME` is the page of a queue or a subscription.
+// Inspect for ActiveMQ: what its web console has of queues, and with `kind` of topics. `#/destinations/NAME` is the page
+// of a queue.
 import { html } from 'lit'
-import { number, t } from '../../../i18n/index.js'
+import { keyed } from 'lit/directives/keyed.js'
+import { t } from '../../../i18n/index.js'
 import { emptyState } from '../../../kit/parts.js'
 import { navigate } from '../../../kit/router.js'
 import { useStyles } from '../../../kit/styles.js'
 import { View } from '../../../kit/view.js'
-import { clientName } from '../../../queues/jms/clients.js'
 import { VHOST, isPlainName } from '../../../queues/jms/destination.js'
 import { Poll } from '../../../queues/poll.js'
 import { path, server } from '../../../queues/server.js'
+import { traffic } from '../../../queues/traffic.js'
 import { lastKnown } from '../../last-known.js'
+import { firstOf, idsOf } from '../../messages/queues/api.js'
+import '../../messages/queues/browser.js'
+import { shortName } from '../../messages/queues/history.js'
+import { diedIn } from '../../messages/queues/jms.js'
 import { queueName } from '../../picture/queues/jms.js'
 import { serverNotice, withoutValue } from '../common.js'
 import { purge } from '../dialogs.js'
-import { Pages } from '../pages.js'
+import { QueueRates, figures } from '../figures.js'
+import { foreignSwitch, isForeignToActiveMq } from '../foreign.js'
 import { addDestination, removeQueue, retry } from './dialogs.js'
-import { message } from './message.js'
 import { askSend } from './send-dialog.js'
-import { consumerTable, countsOf, queueTable, scheduleTable, stateTag, subscriberTable, topicTable } from './tables.js'
+import {
+  SCHEDULE_BYTES_MAX,
+  consumerTable,
+  countsOf,
+  pageOf,
+  queueTable,
+  scheduleTable,
+  stateTag,
+  subscriberTable,
+  topicTable,
+} from './tables.js'
 
-useStyles('./jms.css', import.meta.url)
+useStyles('../inspect.css', import.meta.url)
 
 /**
  * @typedef {import('../../picture/queues/types.js').Scene} Scene
  * @typedef {import('../../picture/queues/types.js').Queue} Queue
- * @typedef {import('./message.js').Message} Message
- * @typedef {{ messages: Message[], skip: number }} Page the queue's messages, or without a queue the scheduled ones
+ * @typedef {import('./tables.js').Message} Message
+ * @typedef {{ ids: import('../../messages/queues/api.js').Ids | null, hasDeadLetters: boolean,
+ *   rates: import('../figures.js').PerSecond }} Details of the queue or subscription that is shown
  */
 
 const SCHEDULES_MAX = 100
-const SCHEDULE_BYTES_MAX = 1000
 
-class Destinations extends View {
+export class Destinations extends View {
   static slices = ['page']
-  static properties = { param: {}, filter: { state: true } }
+  static properties = { param: {}, filter: { state: true }, showsForeign: { state: true } }
+  /** @type {'queue' | 'topic'} */ kind = 'queue'
   #subject = ''
-  /** @type {Poll<{ scene: Scene, page: Page }>} */ poll = new Poll(this, () => this.#load())
-  #pages = new Pages(() => this.poll.refresh())
+  #rates = new QueueRates()
+  /** @type {Poll<{ scene: Scene, jobs: Message[], details?: Details }>} */ poll = new Poll(this, () => this.#load())
 
   constructor() {
     super()
     this.param = ''
     this.filter = ''
+    this.showsForeign = false
   }
 
   get pageTitle() {
     return this.param
   }
 
+  get #list() {
+    return this.kind === 'queue'
+      ? { title: t('nav.queues'), address: '#/destinations' }
+      : { title: t('nav.topics'), address: '#/subscriptions' }
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    // A scheduled message's history is in the recording.
+    this.own(traffic.watch(() => {}))
+  }
+
   async #load() {
     const { param } = this
     /** @type {Scene} */
     const scene = await server.api('GET', 'tabmq/jms/scene?messages=0')
-    /** @type {(path: string) => Promise<Message[]>} */
-    const get = (path) => server.api('GET', path)
-    if (scene.queues.some(({ name, exclusive }) => name === param && !exclusive))
-      return { scene, page: await this.#pages.load(path`tabmq/jms/queues/${param}/messages`, get) }
+    const queue = scene.queues.find(({ name }) => name === param)
+    if (queue) {
+      const { pending: _, ...totals } = countsOf(queue)
+      const rates = this.#rates.take(param, totals)
+      const ids = queue.type === 'stream' ? null : await idsOf(VHOST, param)
+      const hasDeadLetters = (ids ? await firstOf(VHOST, param, ids) : []).some(diedIn)
+      return { scene, jobs: [], details: { ids, rates, hasDeadLetters } }
+    }
+    /** @type {Message[]} */
     const jobs =
       !param && scene.scheduled
-        ? await get(`tabmq/jms/schedules?count=${SCHEDULES_MAX}&truncate=${SCHEDULE_BYTES_MAX}`)
+        ? await server.api('GET', `tabmq/jms/schedules?count=${SCHEDULES_MAX}&truncate=${SCHEDULE_BYTES_MAX}`)
         : []
-    return { scene, page: { messages: jobs.sort((a, b) => Number(a.due) - Number(b.due)), skip: 0 } }
+    return { scene, jobs: jobs.sort((a, b) => Number(a.due) - Number(b.due)) }
   }
 
   willUpdate() {
     if (this.param !== this.#subject) this.poll.restart()
     this.#subject = this.param
+    // The page of a subscription belongs to the topics, whichever address has led to it.
+    const queue = this.poll.value?.scene.queues.find(({ name }) => name === this.param)
+    if (queue && this.isConnected && Boolean(queue.subscription) !== (this.kind === 'topic'))
+      location.replace(pageOf(queue))
   }
 
   /** @type {import('./tables.js').Acts} */
@@ -75,26 +114,31 @@ class Destinations extends View {
   }
 
   render() {
-    const heading = html`<h1 class="hidden">${t('nav.destinations')}</h1>`
+    const { title, address } = this.#list
+    const heading = html`<h1 class="hidden">${title}</h1>`
     if (!this.poll.value) return html`${heading}${withoutValue(this.poll)}`
-    const { scene, page } = this.poll.value
+    const { scene, jobs, details } = this.poll.value
     const queue = scene.queues.find(({ name }) => name === this.param)
-    const back = html`<a href="#/destinations">${t('nav.destinations')}</a>`
+    const back = html`<a href=${address}>${title}</a>`
     if (this.param && !queue) return html`${heading}${emptyState(t('activemq.missing', { name: this.param }), back)}`
-    return html`${serverNotice()}${queue ? this.#queue(scene, queue, page) : this.#overview(scene, page.messages)}`
+    return html`${serverNotice()}${queue && details ? this.#queue(scene, queue, details) : html`${heading}${this.#overview(scene, jobs)}`}`
   }
 
   /** @param {Scene} scene @param {Message[]} jobs */
   #overview(scene, jobs) {
+    const { kind } = this
     const wanted = this.filter.trim().toLowerCase()
     const fits = (/** @type {string[]} */ ...names) => names.some((name) => name.toLowerCase().includes(wanted))
-    const found = scene.queues.filter(({ name, subscription: one }) =>
+    const all = scene.queues.filter(({ subscription }) => Boolean(subscription) === (kind === 'topic'))
+    const own = all.filter((queue) => !isForeignToActiveMq(queue))
+    const found = (this.showsForeign ? all : own).filter(({ name, subscription: one }) =>
       one ? fits(one.name ?? '', one.client_id, ...one.topics) : fits(name),
     )
+    const topics = scene.exchanges.filter(({ name }) => fits(name))
+    const scheduled = jobs.filter(({ destination }) => destination.includes(`${kind}://`) && fits(destination))
     const acts = this.#acts
-    return html`<div class="head queue-head">
-        <h1>${t('nav.destinations')}</h1>
-        <p class="lead">${t('activemq.lead')} ${lastKnown(this.poll.silence)}</p>
+    return html`<div class="head inspect-head">
+        <p class="lead">${t(`activemq.about.${kind}`)} ${lastKnown(this.poll.silence)}</p>
         <div class="row">
           <input
             type="search"
@@ -104,58 +148,55 @@ class Destinations extends View {
             .value=${this.filter}
             @input=${(/** @type {import('../../../kit/field.js').Entered} */ { target }) => (this.filter = target.value)}
           />
-          <button type="button" data-do="add-destination" @click=${acts(() => addDestination(scene))}>
+          <button type="button" data-do="add-destination" @click=${acts(() => this.#add(scene))}>
             ${t('activemq.add')}
           </button>
-          <button type="button" class="primary" data-do="send" @click=${acts(askSend)}>
+          <button type="button" class="primary" data-do="send" @click=${acts(() => askSend({ kind, name: '' }))}>
             ${t('activemq.sendTitle')}
           </button>
         </div>
       </div>
-      <div class="layout queue-layout jms-tables">
-        ${queueTable(
-          scene,
-          found.filter(({ subscription }) => !subscription),
-          acts,
-        )}
-        ${topicTable(
-          scene,
-          scene.exchanges.filter(({ name }) => fits(name)),
-          acts,
-        )}
-      </div>
-      ${subscriberTable(
-        scene,
-        found.filter(({ subscription }) => subscription),
-        acts,
-      )}
-      ${scheduleTable(
-        wanted ? 0 : (scene.scheduled ?? 0),
-        jobs.filter(({ destination }) => fits(destination)),
-        acts,
-      )}`
+      ${kind === 'queue' ? queueTable(scene, found, acts) : [topicTable(scene, topics, acts), subscriberTable(scene, found, acts)]}
+      ${scheduleTable(jobs.length, scene.scheduled ?? 0, scheduled, acts)}
+      ${foreignSwitch(all.length - own.length, this)}`
   }
 
-  /** @param {Scene} scene @param {Queue} queue @param {Page} page */
-  #queue(scene, queue, page) {
-    const { name, type, ready, subscription, exclusive } = queue
-    const hasDeadLetters = page.messages.some(({ died_in }) => died_in)
+  /** @param {Scene} scene */
+  async #add(scene) {
+    const added = await addDestination(scene)
+    if (added && added.kind !== this.kind) navigate(added.kind === 'queue' ? '#/destinations' : '#/subscriptions')
+  }
+
+  /** @param {Scene} scene @param {Queue} queue @param {Details} details */
+  #queue(scene, queue, { ids, rates, hasDeadLetters }) {
+    const { name, type, subscription, exclusive } = queue
     /** @type {(action: string, text: string, look: string, change: () => unknown) => unknown} */
     const button = (action, text, look, change) =>
       html`<button type="button" class=${look} data-do=${action} @click=${this.#acts(change)}>${text}</button>`
-    const remove = async () => (await removeQueue(scene, queue)) && navigate('#/destinations')
-    const messages = () =>
-      exclusive
-        ? html`<p>${t('activemq.private')}</p>`
-        : type === 'stream'
-          ? html`<p>${t('queues.stream')} <a href=${path`#/queues/${name}`}>${name}</a></p>`
-          : this.#pages.view(ready, page, message, t('activemq.browseHint'))
-    return html`<div class="head queue-head">
-        <h1><bdi>${clientName(queueName(queue))}</bdi></h1>
-        <p class="lead">
-          ${subscription ? html`${t('activemq.subscribes', { client: subscription.client_id, topic: subscription.topics.join(', ') })} ${subscription.selector ? html`<code>${subscription.selector}</code>` : ''} ${stateTag(scene, queue)}` : t('activemq.about.queue')}
-          ${lastKnown(this.poll.silence)}
-        </p>
+    const remove = async () => (await removeQueue(scene, queue)) && navigate(this.#list.address)
+    const counts = Object.entries(countsOf(queue)).map(([id, count]) => ({
+      id,
+      label: t(`activemq.count.${id}`),
+      count,
+      rate: rates[id],
+    }))
+    const messages = html`<tabmq-queue-messages
+      jms
+      .vhost=${VHOST}
+      .queue=${name}
+      .ids=${ids}
+      .side=${consumerTable(scene, name)}
+      @queue-changed=${() => this.poll.refresh()}
+    ></tabmq-queue-messages>`
+    const lead = subscription
+      ? html`${t('activemq.subscribes', { client: shortName(subscription.client_id), topic: subscription.topics.join(', ') })}
+        ${subscription.selector ? html`<code>${subscription.selector}</code>` : ''} ${stateTag(scene, queue)}`
+      : ids
+        ? t('activemq.about.queue')
+        : html`${t('queues.stream')} <a href=${path`#/queues/${name}`}>${name}</a>`
+    return html`<div class="head inspect-head">
+        <h1><bdi>${shortName(queueName(queue))}</bdi></h1>
+        <p class="lead">${lead} ${exclusive ? t('inspect.temporary') : ''} ${lastKnown(this.poll.silence)}</p>
         <div class="row">
           ${hasDeadLetters ? button('retry', t('queues.retry'), 'primary', () => retry(name)) : ''}
           ${isPlainName(name) ? button('send', t('activemq.sendTitle'), '', () => askSend({ kind: 'queue', name })) : ''}
@@ -163,24 +204,7 @@ class Destinations extends View {
           ${exclusive ? '' : button('delete', t('topics.delete'), 'danger', remove)}
         </div>
       </div>
-      <div class="layout queue-layout jms-queue">
-        <section class="panel" data-panel="messages">${messages()}</section>
-        <div class="side">
-          <section class="panel" data-panel="counts">
-            <dl class="jms-counts">
-              ${Object.entries(countsOf(queue)).map(
-                ([id, count]) =>
-                  html`<div>
-                    <dt>${t(`activemq.count.${id}`)}</dt>
-                    <dd>${number(count)}</dd>
-                  </div>`,
-              )}
-            </dl>
-            <p class="hint">${t('activemq.countsHint')}</p>
-          </section>
-          ${consumerTable(scene, name)}
-        </div>
-      </div>`
+      ${figures(counts, t('activemq.countsHint'))} ${keyed(`${type} ${name}`, messages)}`
   }
 }
 customElements.define('tabmq-destinations', Destinations)

@@ -3,25 +3,30 @@ import { html } from 'lit'
 import { duration, number, t } from '../../../i18n/index.js'
 import { clipped } from '../../../kit/parts.js'
 import '../../../kit/table.js'
-import { clientName } from '../../../queues/jms/clients.js'
 import { VHOST, isPlainName } from '../../../queues/jms/destination.js'
 import { path } from '../../../queues/server.js'
+import { traffic } from '../../../queues/traffic.js'
+import { openMessage } from '../../messages/open.js'
+import { shortName } from '../../messages/queues/history.js'
+import { headerText, timeOf } from '../../messages/queues/jms.js'
 import { queueName } from '../../picture/queues/jms.js'
 import { groupBy } from '../../picture/queues/layout.js'
 import { purge } from '../dialogs.js'
 import { removeQueue, removeSchedule, removeTopic } from './dialogs.js'
-import { timeOf } from './message.js'
 import { askSend } from './send-dialog.js'
 
 /**
  * @typedef {import('../../picture/queues/types.js').Scene} Scene
  * @typedef {import('../../picture/queues/types.js').Queue} Queue
- * @typedef {import('./message.js').Message} Message
+ * @typedef {{ destination: string, due: number | null, properties: Record<string, unknown>, payload: string,
+ *   payload_encoding: string, payload_bytes: number }} Message a scheduled one
  * @typedef {(change: () => unknown) => () => void} Acts makes a handler that shows the outcome of a change
  */
 /** @template Row @typedef {import('../../../kit/table.js').Column<Row>} Column */
 
 const TEXT_MAX = 40
+/** The bytes of a scheduled message's body that are read. */
+export const SCHEDULE_BYTES_MAX = 1000
 
 /** @template Row @param {string} id @param {string} title @param {Row[]} rows @param {(row: Row) => unknown} key @param {Column<Row>[]} columns @param {string} [note] */
 const panel = (id, title, rows, key, columns, note) =>
@@ -47,13 +52,16 @@ const button = (action, text, name, click) =>
 const selectorCell = (selector) =>
   selector ? html`<code title=${selector}>${clipped(selector, TEXT_MAX * 2)}</code>` : ''
 
+/** The address of its page. @param {Queue} queue */
+export const pageOf = ({ name, subscription }) =>
+  subscription ? path`#/subscriptions/${name}` : path`#/destinations/${name}`
+
 /** @returns {Column<Queue>} */
 const nameColumn = () => ({
   id: 'name',
   label: t('queues.name'),
   value: queueName,
-  cell: (queue) =>
-    html`<a class="queue-link" href=${path`#/destinations/${queue.name}`}>${clientName(queueName(queue))}</a>`,
+  cell: (queue) => html`<a class="inspect-link" href=${pageOf(queue)}>${shortName(queueName(queue))}</a>`,
 })
 
 /** The counts of a queue, as ActiveMQ's console has them. @param {Queue} queue */
@@ -139,7 +147,7 @@ export function topicTable({ bindings }, rows, acts) {
       id: 'name',
       label: t('queues.name'),
       value: ({ name }) => name,
-      cell: ({ name }) => html`<bdi class="queue-link" title=${name}>${name}</bdi>`,
+      cell: ({ name }) => html`<bdi class="inspect-link" title=${name}>${name}</bdi>`,
     },
     {
       id: 'subscriptions',
@@ -163,7 +171,11 @@ export const subscriberTable = (scene, rows, acts) =>
   panel('subscribers', t('activemq.subscribers'), rows, ({ name }) => name, [
     nameColumn(),
     { id: 'state', label: t('queues.type'), cell: (queue) => stateTag(scene, queue) },
-    { id: 'client', label: t('activemq.clientId'), value: ({ subscription }) => subscription?.client_id },
+    {
+      id: 'client',
+      label: t('activemq.clientId'),
+      value: ({ subscription }) => shortName(subscription?.client_id ?? ''),
+    },
     { id: 'topic', label: t('activemq.topic'), value: ({ subscription }) => subscription?.topics.join(', ') },
     {
       id: 'selector',
@@ -195,8 +207,27 @@ function repeats({
   return !count ? '' : count < 0 ? t('activemq.forever', { period }) : t('activemq.times', { count, period })
 }
 
-/** @param {number} count of all @param {Message[]} rows @param {Acts} acts */
-export function scheduleTable(count, rows, acts) {
+/** Shows what was recorded of a scheduled message, or else what its row knows. @param {Message} job */
+function openScheduled({ destination, due, properties, payload, payload_encoding: encoding, payload_bytes: size }) {
+  const recorded = traffic
+    .recent()
+    .findLast(
+      ({ origin, content }) =>
+        origin?.delayed && content && headerText(content, 'scheduledJobId') === properties.scheduledJobId,
+    )
+  if (recorded) return openMessage({ vhost: VHOST, id: recorded.id, jms: true })
+  const isCut = size > SCHEDULE_BYTES_MAX
+  return openMessage({
+    title: t('messages.title'),
+    lead: isCut ? t('records.cut', { shown: { bytes: SCHEDULE_BYTES_MAX }, size: { bytes: size } }) : '',
+    parts: [{ label: t('messages.body') + (encoding === 'base64' ? ' (base64)' : ''), text: payload }],
+    steps: [{ text: t('inspect.scheduledFor', { destination, time: timeOf(due ?? 0) }) }],
+    notes: [t('messages.notRecorded')],
+  })
+}
+
+/** @param {number} shown the schedules that were read, of queues and topics @param {number} count of all @param {Message[]} rows @param {Acts} acts */
+export function scheduleTable(shown, count, rows, acts) {
   const text = (/** @type {Message} */ { payload }) => clipped(payload, TEXT_MAX) || '␣'
   const remove = (/** @type {Message} */ job) =>
     button(
@@ -209,17 +240,24 @@ export function scheduleTable(count, rows, acts) {
   const columns = [
     { id: 'due', label: t('activemq.due'), value: ({ due }) => due, cell: ({ due }) => timeOf(due ?? 0) },
     { id: 'destination', label: t('activemq.destination'), value: ({ destination }) => destination },
-    { id: 'message', label: t('play.message'), cell: (job) => html`<bdi>${text(job)}</bdi>` },
+    {
+      id: 'message',
+      label: t('play.message'),
+      cell: (job) =>
+        html`<button type="button" class="quiet inspect-link" @click=${() => openScheduled(job)}>
+          <bdi>${text(job)}</bdi>
+        </button>`,
+    },
     { id: 'repeats', label: t('activemq.repeat'), cell: repeats },
     { id: 'actions', label: '', cell: remove },
   ]
-  const note = count > rows.length ? t('activemq.someSchedules', { shown: rows.length, count }) : ''
+  const note = count > shown ? t('inspect.someSchedules', { shown, count }) : ''
   return panel('schedules', t('activemq.schedules'), rows, (job) => rows.indexOf(job), columns, note)
 }
 
 /** @param {Scene} scene @param {string} name of the queue */
 export function consumerTable({ consumers, connections }, name) {
-  const labels = new Map(connections.map(({ id, label, name }) => [id, label || name]))
+  const labels = new Map(connections.map(({ id, label, name }) => [id, shortName(label || name)]))
   const rows = consumers.filter(({ queue }) => queue === name)
   return panel('consumers', t('picture.consumers'), rows, ({ id }) => id, [
     {

@@ -1,4 +1,4 @@
-// Filters on records: a small language, which is parsed here. No part of a filter is ever run as code.
+// Filters on messages: a small language, which is parsed here. No part of a filter is ever run as code.
 //
 //   value.drink = 'latte' and not (key = 'Ann' or offset < 1000)
 //   header.trace exists, size > 1000, timestamp >= '2026-11-25T10:00', value contains 'x', value.list[0].id != null
@@ -9,24 +9,37 @@
 //   comparison  = operand [ operator operand | "exists" ]
 //   operator    = "=" "==" "!=" "<" "<=" ">" ">=" "contains" "startsWith" "endsWith"
 //   operand     = field | number | text in quotes | true | false | null
-//   field       = name of one { "." name | "[" number or text "]" }
-//                 names: "key" "value" "header" "offset" "partition" "timestamp" "size"
+//   field       = name of one { "." name or text | "[" number or text "]" }
+//                 names: those of FIELDS
 //
 // A value that is compared with a number is read as a number if it is one, with all its digits. A value that is
-// compared with a text is read as text. A path to a missing value gives null.
+// compared with a text is read as text, and JSON matches both with its escapes and without them. A path to a missing value
+// gives null. Names may be in any script, and texts may have JSON's escapes.
 import { Decimal, compareNumbers, numberOf } from '../../formats/decimal.js'
-import { isDeeperThan, textAt } from '../../formats/json-text.js'
-import { loosely } from './bytes.js'
+import { isDeeperThan, textAt, withoutEscapes } from '../../formats/json-text.js'
+import { loosely, readable } from './bytes.js'
 
 /**
- * @typedef {{ partition: number, offset: number, timestamp: number, key: Uint8Array | null, value: Uint8Array | null,
- *   headers: Record<string, any> }} Row
+ * @typedef {object} Row what a search or a filter sees of a message
+ * @property {Uint8Array | null} key
+ * @property {Uint8Array | null} value
+ * @property {Record<string, any>} headers bytes, or a list of them for a repeated name
+ * @property {number | null} timestamp
+ * @property {number} [partition]
+ * @property {number} [offset]
+ * @property {string} [exchange]
+ * @property {Record<string, Uint8Array>} [properties]
+ * @property {string[]} [texts] what else its list shows of it
  */
 
 /** @typedef {(row: Row) => boolean} Test */
 /** @typedef {(a: any, b: any) => boolean} Compare */
 
-export const FIELDS = ['key', 'value', 'header', 'offset', 'partition', 'timestamp', 'size']
+/** The fields of a Kafka record, and of a message of a queue. There, `value` is another name of `body`. */
+export const FIELDS = {
+  record: ['key', 'value', 'header', 'offset', 'partition', 'timestamp', 'size'],
+  queued: ['body', 'value', 'key', 'header', 'property', 'exchange', 'timestamp', 'size'],
+}
 const OPERATORS = ['=', '==', '!=', '<', '<=', '>', '>=', 'contains', 'startsWith', 'endsWith']
 /** The maximum depth of nested brackets, and the most steps of a path. */
 export const DEPTH_MAX = 50
@@ -49,7 +62,7 @@ export class FilterError extends Error {
 function tokens(source) {
   /** @type {Token[]} */ const found = []
   const pattern =
-    /\s*(?:([A-Za-z_][\w-]*)|(-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")|(==|!=|<=|>=|&&|\|\||[=<>!()[\].,]))/y
+    /\s*(?:((?:[\p{L}_]|(?<=\.)[\p{N}\p{Extended_Pictographic}$@#])[\p{L}\p{M}\p{N}\p{Extended_Pictographic}\p{Join_Control}_$@#-]*)|(-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")|(==|!=|<=|>=|&&|\|\||[=<>!()[\].,]))/uy
   if (source.length > CHARS_MAX) throw new FilterError('tooLong', CHARS_MAX + 1)
   const end = source.trimEnd().length
   let at = 0
@@ -62,7 +75,7 @@ function tokens(source) {
     const [, word, number, text, sign] = match
     if (word !== undefined) found.push({ kind: 'word', text: word, column })
     else if (number !== undefined) found.push({ kind: 'number', text: number, column })
-    else if (text !== undefined) found.push({ kind: 'text', text: text.slice(1, -1).replace(/\\(.)/g, '$1'), column })
+    else if (text !== undefined) found.push({ kind: 'text', text: withoutEscapes(text.slice(1, -1)), column })
     else found.push({ kind: 'sign', text: sign, column })
     at = pattern.lastIndex
   }
@@ -71,10 +84,10 @@ function tokens(source) {
 }
 
 /**
- * @param {string} source
+ * @param {string} source @param {string[]} [fields]
  * @returns {Test} throws FilterError
  */
-export function compile(source) {
+export function compile(source, fields = FIELDS.record) {
   const all = tokens(source)
   let at = 0
   let depth = 0
@@ -151,7 +164,7 @@ export function compile(source) {
       at++
       return { of: () => fixed[token.text], literal: true }
     }
-    if (!FIELDS.includes(token.text)) {
+    if (!fields.includes(token.text)) {
       if (OPERATORS.includes(token.text) || ['and', 'or', 'exists'].includes(token.text)) fail('noOperand')
       throw new FilterError('noField', token.column, token.text)
     }
@@ -161,17 +174,12 @@ export function compile(source) {
       case 'key':
         return { of: (row) => (path.length ? into(row.key, path) : row.key && decoded(row.key).text) }
       case 'value':
+      case 'body':
         return { of: (row) => (path.length ? into(row.value, path) : row.value && decoded(row.value).text) }
-      case 'header': {
-        if (path.length === 0) throw new FilterError('noHeaderName', token.column, 'header')
-        return {
-          of: (row) => {
-            if (!Object.hasOwn(row.headers, path[0])) return null
-            const one = [row.headers[path[0]]].flat().at(-1)
-            return one && loosely(one)
-          },
-        }
-      }
+      case 'header':
+      case 'property':
+        if (path.length === 0) throw new FilterError('noHeaderName', token.column, token.text)
+        return { of: (row) => named((token.text === 'header' ? row.headers : row.properties) ?? {}, path) }
       default:
         if (path.length) throw new FilterError('noPath', token.column, token.text)
         if (token.text === 'size') return { of: (row) => (row.key?.length ?? 0) + (row.value?.length ?? 0) }
@@ -183,7 +191,7 @@ export function compile(source) {
     for (;;) {
       if (path.length === DEPTH_MAX && is('.', '[')) fail('tooDeep')
       if (accept('.')) {
-        if (here().kind !== 'word') fail('noName')
+        if (here().kind !== 'word' && here().kind !== 'text') fail('noName')
         path.push(all[at++].text)
       } else if (accept('[')) {
         const token = here()
@@ -218,6 +226,31 @@ function decoded(bytes) {
   return known ?? latest[0]
 }
 
+/** The same letters may be composed or not: macOS writes 서 as two code points. @param {string} text */
+export const composed = (text) => (/[\u0300-\uffff]/.test(text) ? text.normalize() : text)
+
+/** @param {object} object @param {string} name */
+const ownName = (object, name) =>
+  Object.hasOwn(object, name)
+    ? name
+    : /[^ -~]/.test(name)
+      ? Object.keys(object).find((other) => composed(other) === composed(name))
+      : undefined
+
+/**
+ * A header or a property. Its name may have dots, and the rest of the path leads into its JSON.
+ * @param {Row['headers']} all @param {string[]} path
+ */
+function named(all, path) {
+  for (let steps = path.length; steps > 0; steps--) {
+    const name = ownName(all, path.slice(0, steps).join('.'))
+    if (name === undefined) continue
+    const bytes = [all[name]].flat().at(-1) ?? null
+    return steps < path.length ? into(bytes, path.slice(steps)) : bytes && loosely(bytes)
+  }
+  return null
+}
+
 /** The value at a path in a key or value. @param {Uint8Array | null} bytes @param {string[]} path */
 function into(bytes, path) {
   if (bytes === null) return null
@@ -231,13 +264,17 @@ function into(bytes, path) {
     }
   }
   let value = found.json
+  const names = []
   for (const step of path) {
-    if (value === null || typeof value !== 'object' || !Object.hasOwn(value, step)) return null
-    value = Reflect.get(value, step)
+    if (value === null || typeof value !== 'object') return null
+    const name = ownName(value, step)
+    if (name === undefined) return null
+    names.push(name)
+    value = Reflect.get(value, name)
   }
   if (found.isExact || (typeof value !== 'number' && typeof value !== 'object') || value === null) return value
   const place = JSON.stringify(path)
-  const text = found.exact.get(place) ?? textAt(found.text, path)
+  const text = found.exact.get(place) ?? textAt(found.text, names)
   found.exact.set(place, text)
   return typeof value === 'number' && text !== null ? numberOf(text) : text
 }
@@ -252,8 +289,8 @@ const text = (value) =>
   value === null || value === undefined
     ? null
     : typeof value === 'object' && !(value instanceof Decimal)
-      ? JSON.stringify(value)
-      : String(value)
+      ? composed(JSON.stringify(value))
+      : composed(String(value))
 const isNumber = (/** @type {unknown} */ value) => typeof value === 'number' || value instanceof Decimal
 /** A value as a number; null if it is not a number. @param {any} value @returns {number | Decimal | null} */
 const numeric = (value) => (isNumber(value) ? value : typeof value === 'string' ? numberOf(value) : null)
@@ -261,7 +298,7 @@ const numeric = (value) => (isNumber(value) ? value : typeof value === 'string' 
 /** @type {Compare} */
 function equal(a, b) {
   if (a === null || a === undefined || b === null || b === undefined) return (a ?? null) === (b ?? null)
-  return isNumber(a) || isNumber(b) ? order(a, b) === 0 : text(a) === text(b)
+  return isNumber(a) || isNumber(b) ? order(a, b) === 0 : same(a, b)
 }
 
 /** Returns -1, 0 or 1, or null if the values can't be compared. @param {any} a @param {any} b */
@@ -278,8 +315,11 @@ function order(a, b) {
 /** @param {(whole: string, part: string) => boolean} test @returns {Compare} */
 const within = (test) => (a, b) => {
   const [whole, part] = [text(a), text(b)]
-  return whole !== null && part !== null && test(whole, part)
+  return whole !== null && part !== null && (test(whole, part) || test(composed(readable(whole)), part))
 }
+const isSame = within((one, other) => one === other)
+/** @type {Compare} */
+const same = (a, b) => isSame(a, b) || isSame(b, a)
 /** @type {Record<string, Compare>} */
 const COMPARE = {
   '=': equal,

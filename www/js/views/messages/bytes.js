@@ -1,5 +1,5 @@
 // Shows keys, values and headers: as text if they are text, else as hex.
-import { laidOut } from '../../formats/json-text.js'
+import { laidOut, withoutEscapes } from '../../formats/json-text.js'
 
 const strict = new TextDecoder('utf-8', { fatal: true })
 const lenient = new TextDecoder()
@@ -19,15 +19,32 @@ export function asText(bytes) {
   }
 }
 
+/** As `asText`, for bytes that may end within a character. @param {Uint8Array} bytes */
+const startAsText = (bytes) =>
+  asText(bytes) ?? asText(bytes.subarray(0, -1)) ?? asText(bytes.subarray(0, -2)) ?? asText(bytes.subarray(0, -3))
+
 /** Converts any bytes to text, for searching. @param {Uint8Array | null} bytes */
 export const loosely = (bytes) => (bytes === null ? '' : lenient.decode(bytes))
 
 /** `00 1f` @param {Uint8Array} bytes */
 export const asHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
 
-/** True if the text is a JSON object or list. @param {string} text */
+/** The reverse of `asHex`, with any spacing. Null if the text is not hex. @param {string} text */
+export function fromHex(text) {
+  const digits = text.replace(/^\s*0x|\s+/g, '')
+  if (digits.length % 2 || /[^\da-f]/i.test(digits)) return null
+  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => parseInt(pair, 16))
+}
+
+/** True if a text begins as JSON does. A string counts only if it has escapes to resolve. @param {string} text */
+export const looksLikeJson = (text) => /^\s*[[{]/.test(text) || (/^\s*"/.test(text) && text.includes('\\'))
+
+/** A text as a person reads it: in JSON, `\uc11c` is 서. @param {string} text */
+export const readable = (text) => (text.includes('\\') && looksLikeJson(text) ? withoutEscapes(text) : text)
+
+/** @param {string} text */
 function isJson(text) {
-  if (!/^\s*[[{]/.test(text)) return false
+  if (!looksLikeJson(text)) return false
   try {
     JSON.parse(text)
     return true
@@ -36,29 +53,32 @@ function isJson(text) {
   }
 }
 
-/** One line of a value. @param {Uint8Array | null} bytes @returns {string | null} */
-export function preview(bytes) {
+/** One line of a value. @param {Uint8Array | null} bytes @param {number} [size] of the whole value @returns {string | null} */
+export function preview(bytes, size = bytes?.length ?? 0) {
   if (bytes === null) return null
   const cut = bytes.subarray(0, PREVIEW_BYTES)
-  // The cut may be within a character.
-  const text =
-    asText(cut) ??
-    (bytes.length > PREVIEW_BYTES
-      ? (asText(cut.subarray(0, PREVIEW_BYTES - 3)) ??
-        asText(cut.subarray(0, PREVIEW_BYTES - 2)) ??
-        asText(cut.subarray(0, PREVIEW_BYTES - 1)))
-      : null)
-  return (text ?? `0x ${asHex(cut.subarray(0, 32))}`).replace(/\s+/g, ' ') + (bytes.length > PREVIEW_BYTES ? '…' : '')
+  const text = size > cut.length ? startAsText(cut) : asText(cut)
+  const line = text === null ? `0x ${asHex(cut.subarray(0, 32))}` : withLetters(text)
+  return line.replace(/\s+/g, ' ') + (size > cut.length ? '…' : '')
 }
+
+/** Resolves only JSON's escapes of characters beyond ASCII, so that it is still JSON. @param {string} text */
+export const withLetters = (text) =>
+  looksLikeJson(text)
+    ? text.replace(/\\\\|\\u(?!00[0-7])[\da-fA-F]{4}/g, (one) => (one[1] === 'u' ? withoutEscapes(one) : one))
+    : text
 
 /** @typedef {'json' | 'text' | 'hex'} Shape */
 
 /** The shapes of values that were shown before, because large ones take time. @type {WeakMap<Uint8Array, Shape[]>} */
 const known = new WeakMap()
 
-/** The ways in which a value can be shown, the best one first. @param {Uint8Array} bytes @returns {Shape[]} */
-export function forms(bytes) {
-  const found = known.get(bytes) ?? formsOf(asText(bytes))
+/**
+ * The ways in which a value can be shown, the best one first.
+ * @param {Uint8Array} bytes @param {boolean} [isCut] they may end within a character @returns {Shape[]}
+ */
+export function forms(bytes, isCut = false) {
+  const found = known.get(bytes) ?? formsOf(isCut ? startAsText(bytes) : asText(bytes))
   known.set(bytes, found)
   return found
 }

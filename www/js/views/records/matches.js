@@ -1,7 +1,5 @@
-// Searches records for a text or with a filter. The matches are a list like that of listing.js.
+// The records that match a search, as a list like that of listing.js.
 import { t } from '../../i18n/index.js'
-import { headersOf, loosely } from './bytes.js'
-import { CHARS_MAX, DEPTH_MAX, FIELDS, FilterError, compile } from './filter.js'
 import { isAt } from './listing.js'
 import { Merger, from } from './merge.js'
 import { brief } from './row.js'
@@ -9,34 +7,13 @@ import { brief } from './row.js'
 /**
  * @typedef {import('./merge.js').Range} Range
  * @typedef {import('./reader.js').Reader} Reader
- * @typedef {import('./filter.js').Test} Test
+ * @typedef {import('../messages/filter.js').Test} Test
  */
 
 const MATCHES_MAX = 1000
 
 /** For a scan: slices are large enough that each fetch brings many records. @param {Reader} reader @param {Range[]} ranges */
 export const scannerOf = (reader, ranges) => new Merger(reader, Math.max(5000, 200 * ranges.length))
-
-/** @param {string} kind `text` or `filter` @param {string} text @returns {Test} */
-export function testOf(kind, text) {
-  if (kind === 'filter') return compile(text)
-  const wanted = text.toLowerCase()
-  const has = (/** @type {string} */ whole) => whole.toLowerCase().includes(wanted)
-  return ({ key, value, headers }) =>
-    has(loosely(value)) || has(loosely(key)) || headersOf(headers).some(([name, one]) => has(name) || has(loosely(one)))
-}
-
-/** What is wrong with a filter; '' if nothing is. @param {string} source */
-export function wrongFilter(source) {
-  try {
-    compile(source)
-    return ''
-  } catch (error) {
-    if (!(error instanceof FilterError)) throw error
-    const params = { found: error.found, fields: FIELDS.join(', '), depth: DEPTH_MAX, chars: CHARS_MAX }
-    return t('records.atColumn', { column: error.column, why: t(`records.wrong.${error.code}`, params) })
-  }
-}
 
 export class Matches {
   #reader

@@ -1,0 +1,83 @@
+// A Kafka record in the viewer: its history, "Edit and resend", and a saved file that is loaded again.
+import assert from 'node:assert/strict'
+import { openChromium, startSite } from '../../support/browser.mjs'
+import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+import { testMore } from '../../support/tiers.mjs'
+import { saved, search, submit, toasts, visit } from './message-tools.mjs'
+
+testMore('a record tells its history, is resent as it was, and loads again from a saved file', async (t) => {
+  const query = 'demo=off&lang=en&storage=memory'
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'records', query })
+  await page.evaluate(async () => {
+    const { admin, kafka } = Reflect.get(globalThis, 'tabmq')
+    await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2 }] })
+    const binary = new Uint8Array([0, 1, 254, 255])
+    const messages = [
+      { key: 'ann', value: '{"city": "\\uc11c\\uc6b8"}', partition: 0 },
+      { key: binary, value: 'a\r\nb', headers: { twice: [binary, ''], none: null }, partition: 1 },
+      { key: '', value: null, partition: 1 },
+    ]
+    const timed = messages.map((message, n) => ({ ...message, timestamp: Date.now() - 5000 + n }))
+    await kafka.producer().send({ topic: 'orders', messages: timed })
+    for (const [groupId, offset] of [
+      ['billing', '1'],
+      ['audit', '0'],
+    ])
+      await admin.setOffsets({ groupId, topic: 'orders', partitions: [{ partition: 1, offset }] })
+  })
+  await says(page, '.records-list h2', /^3 records/)
+  const files = [await saved(page, '.records-list', 'jsonl'), await saved(page, '.records-list', 'csv')]
+  await search(page, 'text', '서울')
+  await says(page, '.records-list h2', /^1 record found/)
+  await says(page, '.virtual-row', /"city": "서울"/)
+
+  await visit(page, '#/records?topic=orders&partition=1&offset=0')
+  await says(
+    page,
+    '[data-history]',
+    /Producer page sent the record\..*partition 1.*appended it.*got the acknowledgement/,
+  )
+  await says(page, '[data-history]', /Group billing (has )?committed offset 1, which is past it/)
+  await says(page, '[data-history]', /Group audit has not committed it: its committed offset is 0/)
+  await picture(page, 'record.png')
+  await page.click('[data-do=resend]')
+  await page.waitForSelector('dialog [name=key]')
+  await picture(page, 'record-resend.png')
+  assert.deepEqual(await violations(page), [])
+  await submit(page)
+  await toasts(page, /sent to orders, partition 1, offset 2/)
+  await page.click('[data-do=resend]')
+  await page.selectOption('[name=valueType]', 'hex')
+  await becomes(() => page.inputValue('dialog [name=value]'), '61 0d 0a 62')
+  await page.click('[data-do=remove-header] >> nth=0')
+  await submit(page, { value: '61 ff', partition: '1', header1Name: 'once' })
+  await says(page, '.records-list h2', /^4 records/)
+  const lines = String((await saved(page, '.records-list', 'jsonl')).buffer)
+    .trimEnd()
+    .split('\n')
+  const [edited, resent, , original] = lines.map((line) => ({ ...JSON.parse(line), offset: 0, timestamp: 0 }))
+  assert.deepEqual(resent, original)
+  assert.deepEqual(edited, {
+    ...{ ...original, value: { base64: 'Yf8=' } },
+    headers: [
+      { key: 'once', value: '' },
+      { key: 'none', value: null },
+    ],
+  })
+
+  for (const [at, file] of files.entries()) {
+    await goTo(page, 'produce')
+    await page.setInputFiles('tabmq-from-file input[type=file]', file)
+    await says(page, '[data-note=file].good', new RegExp(`^${file.name}: 3 records`))
+    await becomes(
+      async () => (await page.locator('.file-preview td').allTextContents()).join('|'),
+      'ann|{"city": "서울"}|0x 00 01 fe ff|a b||null',
+    )
+    await picture(page, 'saved-file.png')
+    await page.fill('[data-form=file] [name=topic]', `copy-${at}`)
+    await page.click('[data-form=file] button.primary')
+    await page.click('text=Show the records')
+    await says(page, '.records-list h2', /^3 records/)
+    assert.equal(String((await saved(page, '.records-list', 'jsonl')).buffer), String(files[0].buffer))
+  }
+})

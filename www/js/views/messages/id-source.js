@@ -1,0 +1,228 @@
+// A source whose messages are a list of ids. It reads only the rows that are drawn, and searches each message once.
+import { t } from '../../i18n/index.js'
+import { emptyState } from '../../kit/parts.js'
+import { html } from 'lit'
+import { Source } from './list.js'
+
+/** The rows that are read around a missing one, and the most that are kept. */
+const [NEAR_ROWS, KEPT_MAX] = [40, 5000]
+/** The messages that a search or Save reads at once. */
+const SLICE_IDS = 500
+/** The visible rows among which one is looked for that stays in its place. */
+const ANCHOR_ROWS = 40
+
+/**
+ * @abstract @template Item what is read of a message
+ * @extends {Source<{ id: number }>}
+ */
+export class IdSource extends Source {
+  #test
+  /** All ids that there are, those that the list has taken, and those that it shows. @type {number[] | null} */
+  #latest = null
+  /** @type {number[] | null} */ #taken = null
+  /** @type {number[]} */ ids = []
+  /** Null for a message that is gone. @type {Map<number, Item | null>} */ #items = new Map()
+  /** The items that were read since the last change. @type {Set<number>} */ #fresh = new Set()
+  /** Whether each message matches. @type {Map<number, boolean>} */ #verdicts = new Map()
+  /** @type {'due' | 'running' | 'done'} */ #search = 'due'
+  #isReading = false
+  #abort = new AbortController()
+  /** @type {unknown} */ failure = null
+
+  /** @param {import('./filter.js').Test | null} test */
+  constructor(test) {
+    super()
+    this.#test = test
+  }
+
+  /**
+   * The messages that are still there, in any order.
+   * @abstract @param {number[]} _ids @param {boolean} _isWhole false: a row's worth of each body is enough
+   * @returns {Promise<Map<number, Item>>}
+   */
+  async read(_ids, _isWhole) {
+    return new Map()
+  }
+
+  /** An item that needs no reading. @param {number} _id @returns {Item | undefined} */
+  known(_id) {
+    return undefined
+  }
+
+  /** @abstract @param {Item} _item @returns {import('./filter.js').Row} */
+  rowOf(_item) {
+    return { key: null, value: null, headers: {}, timestamp: null }
+  }
+
+  /** @param {number[]} ids @param {number[]} [changed] those that a search must look at again */
+  setIds(ids, changed = []) {
+    this.#latest = ids
+    for (const id of changed) this.#verdicts.delete(id)
+    this.requestUpdate()
+  }
+
+  close() {
+    super.close()
+    this.#abort.abort()
+  }
+
+  willUpdate() {
+    if (this.#latest !== this.#taken && (this.isLive || !this.#taken)) {
+      this.#taken = this.#latest
+      this.#fresh.clear()
+      this.failure = null
+      if (!this.#test) this.#show(this.#taken ?? [])
+      else if (this.#search === 'done') this.#searchNews()
+    }
+    if (this.#test && this.#taken && this.#search === 'due') this.#searchAll()
+  }
+
+  /** Keeps the visible rows in their places. @param {number[]} ids */
+  #show(ids) {
+    const { virtual, unseen, ids: before } = this
+    this.ids = ids
+    if (!virtual || this.isFollowing) return
+    for (let from = virtual.first; from < Math.min(before.length, virtual.first + ANCHOR_ROWS); from++) {
+      const to = ids.indexOf(before[from])
+      if (to < 0) continue
+      if (to !== from) virtual.splice(0, Math.max(0, from - to), Math.max(0, to - from))
+      this.unseen = Math.min(to, unseen + Math.max(0, to - from))
+      return
+    }
+  }
+
+  /** After Cancel, the list keeps what was found. */
+  async #searchAll() {
+    this.#search = 'running'
+    const isDone = await this.searching.run(t('records.searching'), ({ signal, progress }) =>
+      this.#judge(signal, (done, of) =>
+        progress(done, of, t('messages.searched', { done, of, found: this.ids.length })),
+      ),
+    )
+    if (isDone) this.#searchNews()
+  }
+
+  async #searchNews() {
+    this.#search = 'running'
+    try {
+      for (let judged; judged !== this.#taken;) {
+        judged = this.#taken
+        await this.#judge(this.#abort.signal)
+      }
+    } catch (error) {
+      this.failure = error
+    }
+    this.#search = 'done'
+    this.requestUpdate()
+  }
+
+  /** Tests the messages that are new. @param {AbortSignal} signal @param {(done: number, of: number) => void} [progress] */
+  async #judge(signal, progress) {
+    const [all, verdicts] = [this.#taken ?? [], this.#verdicts]
+    const open = all.filter((id) => !verdicts.has(id))
+    const found = [...this.ids]
+    for await (const { ids, items, done } of this.#slices(open, signal)) {
+      for (const id of ids) {
+        const item = items.get(id)
+        verdicts.set(id, Boolean(item && this.#test?.(this.rowOf(item))))
+        if (progress && verdicts.get(id)) found.push(id)
+      }
+      if (progress) this.ids = found
+      progress?.(done, open.length)
+    }
+    if (verdicts.size > 2 * all.length + KEPT_MAX)
+      this.#verdicts = new Map(all.map((id) => [id, Boolean(verdicts.get(id))]))
+    this.#show(all.filter((id) => verdicts.get(id)))
+  }
+
+  /** @param {number[]} all @param {AbortSignal} signal */
+  async *#slices(all, signal) {
+    for (let at = 0; at < all.length; at += SLICE_IDS) {
+      signal.throwIfAborted()
+      const ids = all.slice(at, at + SLICE_IDS)
+      const items = await this.read(ids, true)
+      signal.throwIfAborted()
+      yield { ids, items, done: at + ids.length }
+    }
+  }
+
+  /** Undefined while it is being read, and null if it is gone. @param {number} index */
+  #itemAt(index) {
+    const id = this.ids[index]
+    const known = this.known(id)
+    if (known) return known
+    if (id !== undefined && !this.#fresh.has(id) && !this.#isReading && !this.failure) this.#readNear(index)
+    return this.#items.get(id)
+  }
+
+  /** @param {number} index */
+  async #readNear(index) {
+    const near = this.ids.slice(Math.max(0, index - NEAR_ROWS), index + 2 * NEAR_ROWS)
+    const ids = near.filter((id) => !this.#fresh.has(id))
+    this.#isReading = true
+    try {
+      const items = await this.read(ids, false)
+      for (const id of ids) {
+        const item = items.get(id) ?? this.#items.get(id) ?? null
+        this.#items.delete(id)
+        this.#items.set(id, item)
+        this.#fresh.add(id)
+      }
+      for (const id of this.#items.keys())
+        if (this.#items.size > KEPT_MAX && this.#items.delete(id)) this.#fresh.delete(id)
+    } catch (error) {
+      this.failure = error
+    }
+    this.#isReading = false
+    this.requestUpdate()
+  }
+
+  /**
+   * The list's content, from what differs between such sources.
+   * @param {{ label: string, name: string, count: string, empty: string, note?: unknown, columns: unknown,
+   *   line: (item: Item, id: number) => unknown, refOf: (id: number) => { id: number }, isNewestFirst?: boolean,
+   *   formats: Record<import('./save.js').Format, { head: string, line: (item: Item, position: number) => string }> }} own
+   * @returns {import('./list.js').Content<{ id: number }> | null}
+   */
+  contentOf({ label, name, count, empty, note = '', columns, line, refOf, formats, isNewestFirst = false }) {
+    const { ids, picked } = this
+    const taken = this.#taken
+    if (!taken) return null
+    const looked = this.#search === 'done' ? taken.length : Math.min(taken.length, this.#verdicts.size)
+    return {
+      ...{ label, note, columns, count: ids.length, failure: this.failure },
+      heading: html`${label}
+        <span class="rate">${this.#test ? t('messages.found', { count: ids.length, looked }) : count}</span>`,
+      waiting: this.#latest === taken ? '' : t('messages.changed'),
+      unseen: t('messages.unseen', { count: this.unseen }),
+      retry: () => {
+        this.#taken = null
+        this.requestUpdate()
+      },
+      row: (index) => {
+        const item = this.#itemAt(index)
+        return item === null ? html`<span class="rate">${t('messages.goneRow')}</span>` : item && line(item, ids[index])
+      },
+      refAt: (index) => refOf(ids[index]),
+      selected: picked ? ids.indexOf(picked.id) : -1,
+      empty: () =>
+        emptyState(!this.#test ? empty : t(this.searching.running ? 'records.nothingYet' : 'messages.nothing')),
+      saving: () => ({
+        title: t(this.#test ? 'messages.saveMatches' : 'messages.saveAll'),
+        name,
+        write: async (format, { signal, progress, measured, add }) => {
+          const all = isNewestFirst ? this.ids.toReversed() : [...this.ids]
+          const { head, line } = formats[format]
+          let saved = 0
+          add([head])
+          for await (const { ids, items, done } of this.#slices(all, signal)) {
+            add(ids.flatMap((id) => items.get(id) ?? []).map((item) => measured(line(item, saved++))))
+            progress(done, all.length)
+          }
+          const missed = saved < all.length ? t('messages.leftMeanwhile', { count: all.length - saved }) : ''
+          return (file) => `${t('messages.saved', { count: saved, ...file })} ${missed}`.trim()
+        },
+      }),
+    }
+  }
+}

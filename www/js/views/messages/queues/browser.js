@@ -1,0 +1,79 @@
+// The messages of one queue: those in it, and those that have left it lately.
+import { html } from 'lit'
+import { t } from '../../../i18n/index.js'
+import { chooser } from '../../../kit/chooser.js'
+import { Job } from '../../../kit/job.js'
+import { MessageBrowser } from '../browser.js'
+import { FIELDS } from '../filter.js'
+import './message.js'
+import { QueueSource, RecentSource } from './sources.js'
+
+/** @extends {MessageBrowser<import('../open.js').QueueRef>} */
+class QueueMessages extends MessageBrowser {
+  static properties = {
+    vhost: {},
+    queue: {},
+    jms: { type: Boolean },
+    ids: { attribute: false },
+    state: { state: true },
+  }
+  #loading = new Job(this)
+
+  constructor() {
+    super(FIELDS.queued)
+    this.vhost = '/'
+    this.queue = ''
+    this.jms = false
+    /** Null for a stream, whose messages are the records of its topic. @type {import('./api.js').Ids | null} */
+    this.ids = null
+    this.state = 'all'
+  }
+
+  /** @param {Map<string, unknown>} changed */
+  willUpdate(changed) {
+    if (changed.has('state')) this.restart()
+    super.willUpdate(changed)
+    const source = this.sources?.queue
+    if (this.ids && source instanceof QueueSource) source.take(this.ids)
+  }
+
+  /** @param {import('../filter.js').Test | null} test */
+  sourcesOf(test) {
+    const scope = { vhost: this.vhost, queue: this.queue, jms: this.jms }
+    return {
+      ...(this.ids && { queue: new QueueSource(scope, this.state, test) }),
+      recent: new RecentSource(scope, test),
+    }
+  }
+
+  /** @param {import('../open.js').QueueRef} ref */
+  viewer(ref) {
+    return html`<tabmq-queue-message .ref=${ref}></tabmq-queue-message>`
+  }
+
+  tools() {
+    if (!this.ids) return {}
+    const load = async (/** @type {import('../../../kit/field.js').Entered} */ { target }) => {
+      const [file] = target.files ?? []
+      target.value = ''
+      if (file) await (await import('./load.js')).load(this.#loading, this, file)
+    }
+    return {
+      before: chooser({
+        name: 'state',
+        label: t('messages.state'),
+        options: ['all', 'ready', 'unacked'],
+        value: this.state,
+        textOf: (state) => (state === 'all' ? t('records.all') : t(`messages.state.${state}`)),
+        choose: (state) => (this.state = state),
+      }),
+      after: html`<div class="row">
+          <label class="button message-file"
+            >${t('messages.load')}<input type="file" name="messages" class="hidden" @change=${load}
+          /></label>
+        </div>
+        ${this.#loading.view('load')}`,
+    }
+  }
+}
+customElements.define('tabmq-queue-messages', QueueMessages)

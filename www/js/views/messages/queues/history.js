@@ -1,0 +1,175 @@
+// The history of a queue's message in sentences, from what the queue server has recorded and what the message says.
+import { t } from '../../../i18n/index.js'
+import { historyOf, traffic } from '../../../queues/traffic.js'
+import { exchangeName } from '../../picture/queues/cards.js'
+import { isDate } from '../bytes.js'
+import { deathsOf, plain } from './exact.js'
+import { destinationOf, diedIn } from './jms.js'
+
+/**
+ * @typedef {import('../../../queues/traffic-types.js').Recorded} Recorded
+ * @typedef {import('../../../queues/traffic-types.js').Client} Client
+ * @typedef {import('../viewer.js').Step} Step
+ * @typedef {'unroutable' | 'scheduled' | 'queued' | 'unacked' | 'acked' | 'delivered' | 'deadLettered' | 'expired' | 'dropped'
+ *   | 'moved' | 'unknown'} Outcome `delivered`: to a consumer that sends no ack
+ */
+
+/** The most messages of one history. A dead letter is a new message, and a retry loop makes any number. */
+const RELATED_MAX = 12
+const REASONS = ['rejected', 'expired', 'maxlen', 'delivery_limit']
+const DROPS = [...REASONS, 'purged', 'deleted', 'refused', 'cycle']
+
+/** A client's name without the suffix that makes the page's client ids unique. @param {string} name */
+export const shortName = (name) => name.replace(/-[a-z0-9]{4}\.\d+$/, '')
+
+/** @param {Client | null} client */
+export const clientName = (client) =>
+  !client ? t('messages.aClient') : client.protocol ? shortName(client.name) : t('messages.managementApi')
+
+/** A subscription's queue has a generated name. @param {string} queue */
+export function queueLabel(queue) {
+  if (!queue.startsWith('subscription://')) return queue
+  const [, name] = queue.slice('subscription://'.length).split('/')
+  return name ?? t('messages.aSubscription')
+}
+
+/** A message, the messages that it was made from, and those made from it, oldest first. @param {string} vhost @param {number} id */
+export async function relatedTo(vhost, id) {
+  const [ids, found] = [new Set([id]), /** @type {Recorded[]} */ ([])]
+  for (const next of ids) {
+    if (found.length === RELATED_MAX) break
+    const message = await traffic.find(vhost, next)
+    if (!message) continue
+    found.push(message)
+    if (typeof message.origin?.cause === 'number' && next <= id) ids.add(message.origin.cause)
+    for (const step of message.steps) if (step.type === 'became' && next >= id) ids.add(step.message)
+  }
+  return found.sort((a, b) => a.id - b.id)
+}
+
+/**
+ * @param {Recorded[]} related @param {import('./exact.js').Content | undefined} content @param {boolean} jms
+ * @returns {import('../viewer.js').History}
+ */
+export function historyOfAll(related, content, jms) {
+  // The sort is stable, so within one ms a message's end comes before the beginning of its successor.
+  const steps = related.flatMap((one) => stepsOf(one, jms)).sort((a, b) => (a.at ?? 0) - (b.at ?? 0))
+  const gaps = new Set(related.flatMap((one) => historyOf(one).gaps))
+  const [first] = related
+  if (first && first.origin?.cause !== null) gaps.add('beginning')
+  if (related.length === RELATED_MAX) gaps.add('steps')
+  const isKnownFromStart = first && !gaps.has('beginning')
+  const before = isKnownFromStart || !content ? [] : toldBy(first?.content ?? content)
+  const notes = first ? [...gaps].map((gap) => t(`messages.gap.${gap}`)) : [t('messages.notRecorded')]
+  return { steps: [...before, ...steps], notes }
+}
+
+/** What a dead letter's own headers say of its past. @param {import('./exact.js').Content} content @returns {Step[]} */
+function toldBy(content) {
+  const from = diedIn(content)
+  if (from) return [{ kind: 'death', text: t('messages.diedIn', { destination: from }), isBad: true }]
+  return deathsOf(content)
+    .toReversed()
+    .map(({ queue, reason, count, time }) => ({
+      ...{ kind: 'death', isBad: true, at: isDate(time * 1000) ? time * 1000 : undefined },
+      text: t('messages.death', { queue, reason, count }),
+    }))
+}
+
+/** @param {Recorded} message @param {boolean} jms @returns {Step[]} */
+function stepsOf(message, jms) {
+  const { origin, steps } = message
+  /** @type {Step[]} */
+  const all = []
+  if (origin?.from_topic) all.push({ kind: 'sent', at: origin.at, text: t('messages.step.fromTopic') })
+  else if (origin?.cause === null) all.push({ kind: 'sent', at: origin.at, text: sending(message, jms) })
+  if (origin) all.push({ at: origin.at, ...routing(message, origin, jms) })
+  steps.forEach((step, index) => {
+    const isMove = isMoved(step, message)
+    const text = isMove ? t('messages.step.moved') : sentenceOf(step, steps.slice(0, index))
+    const isBad = step.type === 'deadLettered' || step.type === 'dropped'
+    if (text) all.push({ kind: isMove ? 'moved' : step.type, at: step.at, text, isBad })
+  })
+  return all
+}
+
+/**
+ * True if a step has made a new message, although this one was neither dead-lettered nor due.
+ * @param {Recorded['steps'][number]} step @param {Recorded} message
+ */
+const isMoved = (step, { origin, steps }) =>
+  step.type === 'became' && !origin?.delayed && !steps.some(({ type, at }) => type === 'deadLettered' && at <= step.at)
+
+/** @param {Recorded} message @param {boolean} jms */
+function sending({ origin, content }, jms) {
+  const name = clientName(origin?.sender ?? null)
+  if (!content) return t('messages.step.sent', { name })
+  if (jms) return t('messages.step.sentTo', { name, destination: destinationOf(content) })
+  const [exchange, key] = [plain(content.exchange), plain(content.routing_key)]
+  const how = !exchange ? 'publishedDefault' : key ? 'published' : 'publishedNoKey'
+  return t(`messages.step.${how}`, { name, exchange, key })
+}
+
+/** @param {Recorded} message @param {NonNullable<Recorded['origin']>} origin @param {boolean} jms @returns {Step} */
+function routing({ content }, { queues: named, queue_count: count, exchanges: all, delayed }, jms) {
+  const exchanges = all.filter(Boolean).map(exchangeName).join(' → ')
+  const queues = named.map(queueLabel).join(', ') + (count > named.length ? ', …' : '')
+  if (delayed) return { kind: 'scheduled', text: t('messages.step.scheduled') }
+  if (count === 0) {
+    const key = content ? plain(content.routing_key) : '?'
+    const why = jms ? 'noSubscription' : exchanges ? 'unroutable' : 'noQueue'
+    return { kind: 'unroutable', isBad: true, text: t(`messages.step.${why}`, { exchanges, key }) }
+  }
+  const how = !exchanges ? 'queued' : jms ? 'copied' : 'routed'
+  return { kind: 'routed', text: t(`messages.step.${how}`, { exchanges, queues, count }) }
+}
+
+/** @param {Recorded['steps'][number]} step @param {Recorded['steps']} before */
+function sentenceOf(step, before) {
+  if (step.type === 'became') return ''
+  if (step.type === 'restarted') return t('messages.step.restarted')
+  const queue = queueLabel(step.queue)
+  const earlier = before.filter((one) => one.queue === step.queue)
+  const name = clientName('client' in step ? step.client : null)
+  switch (step.type) {
+    case 'delivered': {
+      // The protocol's flag is also set on messages that nobody got before a restart.
+      const isAgain = step.redelivered && earlier.some(({ type }) => type === 'delivered')
+      const how = !step.needs_ack ? 'deliveredNoAck' : isAgain ? 'redelivered' : 'delivered'
+      return t(`messages.step.${how}`, { name, queue })
+    }
+    case 'acked':
+      return t(step.kept ? 'messages.step.ackedKept' : 'messages.step.acked', { name, queue })
+    case 'rejected':
+      return t(step.requeue ? 'messages.step.gaveBack' : 'messages.step.rejected', { name })
+    case 'requeued':
+      return t(earlier.at(-1)?.type === 'rejected' ? 'messages.step.requeued' : 'messages.step.returned', { queue })
+    case 'deadLettered':
+      return t(`messages.dead.${step.reason}`, { queue })
+    default:
+      return t(`messages.drop.${DROPS.includes(step.reason) ? step.reason : 'other'}`, { queue, reason: step.reason })
+  }
+}
+
+/** How a message stands in each of its queues, or in one. @param {Recorded} message @param {string} [only] @returns {Outcome[]} */
+export function outcomesOf(message, only) {
+  const { origin, steps } = message
+  /** @type {Map<string, Outcome>} */
+  const outcomes = new Map(origin?.queues.map((queue) => [queue, 'queued']))
+  for (const step of steps) {
+    if (step.type === 'became' || step.type === 'restarted' || step.type === 'rejected') continue
+    if (step.type === 'delivered') outcomes.set(step.queue, step.needs_ack ? 'unacked' : 'delivered')
+    else if (step.type === 'dropped') outcomes.set(step.queue, step.reason === 'expired' ? 'expired' : 'dropped')
+    else outcomes.set(step.queue, step.type === 'requeued' ? 'queued' : step.type)
+  }
+  // A move does not name its queue, so that is known only if the message waited in one.
+  const waiting = [...outcomes].filter(([, outcome]) => outcome === 'queued')
+  if (steps.some((step) => isMoved(step, message)))
+    for (const [queue] of waiting) outcomes.set(queue, waiting.length === 1 ? 'moved' : 'unknown')
+  const hasBecome = steps.some(({ type }) => type === 'became')
+  if (!only && origin?.delayed) return hasBecome ? ['moved'] : ['scheduled']
+  if (!only && origin?.queue_count === 0) return ['unroutable']
+  const isOpenEnded = historyOf(message).gaps.some((gap) => gap !== 'beginning')
+  const own = [...outcomes].flatMap(([queue, outcome]) => (queue === (only ?? queue) ? [outcome] : []))
+  return [...new Set(own.map((one) => (isOpenEnded && (one === 'queued' || one === 'unacked') ? 'unknown' : one)))]
+}

@@ -1,0 +1,133 @@
+// A message of RabbitMQ's or ActiveMQ's clients in the message viewer. It follows the message while it is open.
+import { html } from 'lit'
+import { t } from '../../../i18n/index.js'
+import { View } from '../../../kit/view.js'
+import { Poll } from '../../../queues/poll.js'
+import { traffic } from '../../../queues/traffic.js'
+import { lastKnown } from '../../last-known.js'
+import { exchangeName } from '../../picture/queues/cards.js'
+import { withoutValue } from '../../queues/common.js'
+import { factList } from '../viewer.js'
+import { actionsOn } from './actions.js'
+import { readOne } from './api.js'
+import { bodyOf, isCut, plain, textOf, typeName } from './exact.js'
+import { historyOfAll, queueLabel, relatedTo } from './history.js'
+import { classOf, fieldsOf, isReserved } from './jms.js'
+import { resendMessage } from './resend.js'
+
+/**
+ * @typedef {import('./exact.js').Content} Content
+ * @typedef {import('../viewer.js').Message} Message
+ * @typedef {{ queue: string, state: string, wasDelivered: boolean }} Place where the message is now
+ */
+
+/** The most bytes of a body that the viewer holds. */
+const BODY_BYTES_MAX = 16 << 20
+/** The most queues in which a message is looked for, if the reference names none. */
+const QUEUES_TRIED = 8
+
+class QueueMessage extends View {
+  static properties = { ref: { attribute: false } }
+  /** It stays when the message leaves its queue. @type {Content | undefined} */ #content
+  #isFromQueue = false
+  /** @type {Poll<{ related: import('./history.js').Recorded[], place?: Place }>} */
+  #poll = new Poll(this, () => this.#load())
+
+  constructor() {
+    super()
+    /** It must not change. @type {import('../open.js').QueueRef} */ this.ref = { vhost: '/', id: 0 }
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    this.own(traffic.watch(() => this.#poll.refresh()))
+  }
+
+  async #load() {
+    const { vhost, id, queue: named } = this.ref
+    const related = await relatedTo(vhost, id)
+    const own = related.find((one) => one.id === id)
+    /** @type {Place | undefined} */
+    let place
+    for (const queue of named ? [named] : (own?.origin?.queues.slice(0, QUEUES_TRIED) ?? [])) {
+      const found = await readOne(vhost, queue, id, this.#isFromQueue ? 0 : BODY_BYTES_MAX)
+      if (!found) continue
+      if (!this.#isFromQueue) [this.#content, this.#isFromQueue] = [found, true]
+      place = { queue, state: found.state, wasDelivered: found.delivered_before }
+      break
+    }
+    this.#content ??= own?.content ?? undefined
+    if (this.#poll.value && this.#poll.value.place?.state !== place?.state) this.#tellChange()
+    return { related, place }
+  }
+
+  /** Lets the list beside it follow at once. */
+  #tellChange() {
+    this.dispatchEvent(new CustomEvent('queue-changed', { bubbles: true }))
+  }
+
+  render() {
+    const { value, silence } = this.#poll
+    if (!value) return withoutValue(this.#poll)
+    const { related, place } = value
+    const { jms = false, text } = this.ref
+    const content = this.#content
+    const state = place && t(`messages.now.${place.state}`, { queue: queueLabel(place.queue) })
+    /** @type {Message} */
+    const message = {
+      title: t('messages.title'),
+      lead: html`${state ?? (this.#isFromQueue ? t('messages.now.left') : '')}
+      ${place?.wasDelivered ? t('messages.now.deliveredBefore') : ''} ${lastKnown(silence)}`,
+      history: historyOfAll(related, content, jms),
+      ...(content
+        ? this.#partsOf(content, place)
+        : {
+            notes: [t(text ? 'messages.onlyBeginning' : 'messages.gone')],
+            parts: text ? [{ name: 'value', label: t('messages.body'), bytes: new TextEncoder().encode(text) }] : [],
+          }),
+    }
+    return html`<tabmq-message .message=${message}></tabmq-message>`
+  }
+
+  /** @param {Content} content @param {Place | undefined} place @returns {Partial<Message>} */
+  #partsOf(content, place) {
+    const { ref } = this
+    const headers = (content.headers ?? [])
+      .filter((header) => !ref.jms || !isReserved(header))
+      .map(([name, type, value]) => ({
+        name: plain(name),
+        text: type === 'void' ? null : textOf(type, value),
+        type: type === 'longstr' || type === 'void' ? '' : typeName(type),
+      }))
+    const address = [
+      { name: 'exchange', text: exchangeName(plain(content.exchange)) },
+      { name: 'routing_key', text: plain(content.routing_key) },
+    ]
+    const fields = [...(ref.jms ? [] : address), ...fieldsOf(content, ref)]
+    const label = [t('messages.body'), ref.jms && classOf(content)].filter(Boolean).join(' · ')
+    const resend = async () => {
+      const whole = isCut(content) && place && (await readOne(ref.vhost, place.queue, ref.id).catch(() => undefined))
+      return resendMessage(ref, whole || content)
+    }
+    const changed = () => {
+      this.#poll.refresh()
+      this.#tellChange()
+    }
+    return {
+      notes: isCut(content) && !this.#isFromQueue ? [t('messages.recordedPartly')] : [],
+      actions: [
+        { name: 'resend', label: t('messages.resend'), run: resend },
+        ...(place?.state === 'ready' ? actionsOn({ ...ref, queue: place.queue }, content, changed) : []),
+      ],
+      parts: [{ name: 'value', label, bytes: bodyOf(content), size: content.payload_bytes }],
+      // JMS calls properties what AMQP calls headers, and the reverse.
+      facts: ref.jms
+        ? [factList('properties', t('messages.properties'), headers), factList('headers', t('records.headers'), fields)]
+        : [
+            factList('headers', t('records.headers'), headers),
+            factList('properties', t('messages.properties'), fields),
+          ],
+    }
+  }
+}
+customElements.define('tabmq-queue-message', QueueMessage)

@@ -1,0 +1,238 @@
+// The sources of the message list for RabbitMQ's and ActiveMQ's clients: the messages in a queue, and recent traffic.
+import { html } from 'lit'
+import { number, t, time } from '../../../i18n/index.js'
+import { isJms } from '../../../queues/traffic-counts.js'
+import { traffic } from '../../../queues/traffic.js'
+import { preview } from '../bytes.js'
+import { IdSource } from '../id-source.js'
+import { read } from './api.js'
+import { bodyOf, deathsOf, isCut, plain, rowOf } from './exact.js'
+import { clientName, outcomesOf, queueLabel, shortName } from './history.js'
+import { destinationOf, diedIn, fieldsOf, headerText, isReserved } from './jms.js'
+import { QUEUE_FILES } from './lines.js'
+
+/**
+ * @typedef {import('./exact.js').Content} Content
+ * @typedef {import('./exact.js').Queued} Queued
+ * @typedef {import('./history.js').Recorded} Recorded
+ * @typedef {import('../filter.js').Test} Test
+ */
+
+/** The bytes of a body that are read for its row. */
+const ROW_BYTES = 200
+/** The most messages of a queue that are listed. */
+const LISTED_MAX = 2_000_000
+/** Outcomes that are marked as a warning, and those after which a message is still in its queue. */
+const BAD = ['unroutable', 'deadLettered', 'dropped', 'expired']
+const PENDING = ['queued', 'unacked', 'unknown']
+
+/** @param {string} text @param {boolean} [isBad] */
+const tag = (text, isBad = false) => html`<b class="tag ${isBad ? 'warn' : ''}">${text}</b> `
+/** @param {string} text */
+const cell = (text) => html`<span title=${text}><bdi>${text}</bdi></span>`
+
+/** @param {Content} content @param {boolean} jms @param {unknown} [tags] */
+function bodyCell(content, jms, tags = '') {
+  const count = content.headers?.filter((header) => !jms || !isReserved(header)).length
+  const title = t(jms ? 'messages.propertyCount' : 'records.headerCount', { count })
+  return html`<span class="body"
+    >${tags}${count ? html`<b class="tag" title=${title}>+${count}</b> ` : ''}<bdi
+      >${preview(bodyOf(content), content.payload_bytes)}</bdi
+    ></span
+  >`
+}
+
+/** @param {string} look @param {string[]} labels */
+const head = (look, labels) =>
+  html`<div class="record-row record-head ${look}" aria-hidden="true">
+    ${labels.map((label) => html`<span>${label}</span>`)}
+  </div>`
+
+/** True if the sender or a receiver of a message is a client of that kind. @param {Recorded} message @param {boolean} jms */
+const isOf = (message, jms) =>
+  message.jms === jms ||
+  message.steps.some((step) => step.type === 'delivered' && step.client.protocol && isJms(step.client) === jms)
+
+/** A queue's unacked messages, and then its ready ones in the order of delivery. @extends {IdSource<Queued>} */
+export class QueueSource extends IdSource {
+  #queue
+  #state
+  /** @type {import('./api.js').Ids | null} */ #listed = null
+  /** @type {Map<number, string | null>} */ #holders = new Map()
+  #missing = 0
+
+  /** @param {{ vhost: string, queue: string, jms: boolean }} queue @param {string} state `all`, `ready` or `unacked` @param {Test | null} test */
+  constructor(queue, state, test) {
+    super(test)
+    this.#queue = queue
+    this.#state = state
+  }
+
+  /** @param {import('./api.js').Ids} listed */
+  take(listed) {
+    if (listed === this.#listed) return
+    const before = this.#listed
+    this.#listed = listed
+    if (before && JSON.stringify(before) === JSON.stringify(listed)) return
+    const { ready, unacked, ready_count, unacked_count } = listed
+    const [hasReady, hasUnacked] = [this.#state !== 'unacked', this.#state !== 'ready']
+    const changed = [...this.#holders.keys(), ...unacked.map(([id]) => id)]
+    this.#holders = new Map(unacked)
+    const ids = hasUnacked ? unacked.map(([id]) => id) : []
+    for (let run = 0; hasReady && run < ready.length; run += 2)
+      for (let at = 0; at < ready[run + 1] && ids.length < LISTED_MAX; at++) ids.push(ready[run] + at)
+    this.#missing = (hasReady ? ready_count : 0) + (hasUnacked ? unacked_count : 0) - ids.length
+    this.setIds(ids, changed)
+  }
+
+  /** @param {number[]} ids @param {boolean} isWhole */
+  read(ids, isWhole) {
+    return read(this.#queue.vhost, this.#queue.queue, ids, isWhole ? undefined : ROW_BYTES)
+  }
+
+  /** @param {Queued} message */
+  rowOf(message) {
+    const row = rowOf(message, fieldsOf(message, { id: message.id, jms: this.#queue.jms }))
+    return { ...row, texts: [...(row.texts ?? []), this.#holders.get(message.id) ?? ''] }
+  }
+
+  content() {
+    const { queue, jms } = this.#queue
+    return this.contentOf({
+      label: t(`messages.listed.${this.#state}`),
+      name: queueLabel(queue),
+      count: number(this.ids.length),
+      empty: t(`messages.empty.${this.#state}`),
+      note:
+        this.#missing > 0 ? html`<p class="note warn">${t('messages.notListed', { count: this.#missing })}</p>` : '',
+      columns: head('queued', [
+        t('messages.state'),
+        t(jms ? 'messages.group' : 'messages.routingKey'),
+        t('messages.body'),
+      ]),
+      line: (message) => this.#line(message),
+      refOf: (id) => ({ ...this.#queue, id }),
+      formats: QUEUE_FILES,
+    })
+  }
+
+  /** @param {Queued} message */
+  #line(message) {
+    const { jms } = this.#queue
+    const holder = this.#holders.get(message.id)
+    const state = this.#holders.has(message.id) ? 'unacked' : message.state === 'pending' ? 'pending' : 'ready'
+    const from = jms ? diedIn(message) : deathsOf(message)[0]?.queue
+    const tags = [
+      from ? tag(t('messages.deadLetter'), true) : '',
+      message.delivered_before ? html`<b class="tag" title=${t('messages.now.deliveredBefore')}>↻</b> ` : '',
+    ]
+    const text = t(`messages.state.${state}`) + (holder ? ` · ${shortName(holder)}` : '')
+    return html`<div class="record-row queued">
+      <span class=${state} title=${text}>${text}</span>
+      ${cell(jms ? (headerText(message, 'JMSXGroupID') ?? '') : plain(message.routing_key))}
+      ${bodyCell(message, jms, tags)}
+    </div>`
+  }
+}
+
+/** Recent traffic, newest first. With a queue, only the messages that have left it. @extends {IdSource<Recorded>} */
+export class RecentSource extends IdSource {
+  #scope
+  /** @type {Map<number, Recorded>} */ #messages = new Map()
+
+  /** @param {{ jms: boolean, vhost?: string, queue?: string }} scope @param {Test | null} test */
+  constructor(scope, test) {
+    super(test)
+    this.#scope = scope
+  }
+
+  watch() {
+    this.#take()
+    return traffic.watch(() => this.#take())
+  }
+
+  #take() {
+    const { jms, vhost, queue } = this.#scope
+    const isListed = (/** @type {Recorded} */ message) =>
+      queue
+        ? message.vhost === vhost && outcomesOf(message, queue).some((outcome) => !PENDING.includes(outcome))
+        : isOf(message, jms) && !plain(message.content?.routing_key ?? '').startsWith('ActiveMQ.Advisory.')
+    const before = this.#messages
+    const all = traffic.recent().filter(isListed)
+    const changed = all.filter(({ id, steps }) => before.get(id)?.steps.length !== steps.length).map(({ id }) => id)
+    if (this.isLive || !before.size) this.#messages = new Map(all.map((message) => [message.id, message]))
+    else
+      this.#messages = new Map([...this.ids.flatMap((id) => before.get(id) ?? []), ...all].map((one) => [one.id, one]))
+    if (changed.length || !all.length || all.length !== before.size)
+      this.setIds(all.map(({ id }) => id).reverse(), changed)
+  }
+
+  /** @param {number} id */
+  known(id) {
+    return this.#messages.get(id)
+  }
+
+  /** The list has only the beginning of a large body. @param {number[]} ids @param {boolean} isWhole */
+  async read(ids, isWhole) {
+    const whole = async (/** @type {Recorded} */ message) =>
+      (isWhole && message.content && isCut(message.content) && (await traffic.find(message.vhost, message.id))) ||
+      message
+    const messages = await Promise.all(ids.flatMap((id) => this.#messages.get(id) ?? []).map(whole))
+    return new Map(messages.map((message) => [message.id, message]))
+  }
+
+  /** @param {Recorded} message */
+  rowOf(message) {
+    const { id, content, origin, steps } = message
+    const row = content ? rowOf(content, fieldsOf(content, { id, jms: this.#scope.jms })) : super.rowOf(message)
+    const clients = steps.flatMap((step) => ('client' in step ? [clientName(step.client)] : []))
+    const outcomes = outcomesOf(message, this.#scope.queue).map((one) => t(`messages.outcome.${one}`))
+    const texts = [this.#sender(message), this.#target(message), ...(origin?.queues ?? []), ...clients, ...outcomes]
+    return { ...row, timestamp: message.at, texts }
+  }
+
+  /** @param {Recorded} message */
+  #sender({ origin }) {
+    return !origin ? '?' : origin.cause !== null || origin.from_topic ? '–' : clientName(origin.sender)
+  }
+
+  /** @param {Recorded} message */
+  #target({ content }) {
+    if (!content) return '?'
+    if (this.#scope.jms) return destinationOf(content)
+    return [content.exchange, content.routing_key].map(plain).filter(Boolean).join(' · ')
+  }
+
+  content() {
+    const { jms, queue } = this.#scope
+    /** @param {import('../save.js').Format} format */
+    const file = (format) => ({
+      head: QUEUE_FILES[format].head,
+      line: (/** @type {Recorded} */ { content }, /** @type {number} */ position) =>
+        content ? QUEUE_FILES[format].line(content, position) : '',
+    })
+    return this.contentOf({
+      label: t(queue ? 'messages.recentlyLeft' : 'messages.recent'),
+      name: queue ? `${queueLabel(queue)}-recent` : 'recent',
+      count: number(this.ids.length),
+      empty: t(queue ? 'messages.noneLeft' : 'messages.noneRecent'),
+      note: traffic.isPartial ? html`<p class="hint">${t('messages.partial')}</p>` : '',
+      columns: head('recent', [
+        t('records.time'),
+        t('messages.sender'),
+        t('messages.sentTo'),
+        t('messages.outcome'),
+        t('messages.body'),
+      ]),
+      line: (message) =>
+        html`<div class="record-row recent">
+          <span>${time(message.at)}</span>${cell(this.#sender(message))}${cell(this.#target(message))}
+          <span>${outcomesOf(message, queue).map((one) => tag(t(`messages.outcome.${one}`), BAD.includes(one)))}</span>
+          ${message.content ? bodyCell(message.content, jms) : html`<span class="none">${t('messages.noContent')}</span>`}
+        </div>`,
+      refOf: (id) => ({ vhost: this.#messages.get(id)?.vhost ?? '/', id, jms, queue }),
+      formats: { jsonl: file('jsonl'), csv: file('csv') },
+      isNewestFirst: true,
+    })
+  }
+}

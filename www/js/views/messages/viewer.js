@@ -1,0 +1,178 @@
+// The message viewer: the content of one message, its history, and what can be done with it. It draws any `Message`.
+// In a dialog it leaves its title to the dialog. Elsewhere it has a button that dispatches a bubbling `close`.
+import { html, nothing } from 'lit'
+import { addTexts, bytes, duration, t, time } from '../../i18n/index.js'
+import { clipped, copy } from '../../kit/parts.js'
+import { useStyles } from '../../kit/styles.js'
+import { View } from '../../kit/view.js'
+import { SHOWN_BYTES, forms, shown } from './bytes.js'
+
+useStyles('./messages.css', import.meta.url)
+await addTexts('messages')
+
+/**
+ * @typedef {object} Part a key or a body
+ * @property {string} name
+ * @property {string} label
+ * @property {Uint8Array | null} bytes
+ * @property {string} [none] what null means
+ * @property {number} [size] of the whole, if `bytes` are only its beginning
+ *
+ * @typedef {object} Step one sentence of a history
+ * @property {unknown} text
+ * @property {string} [kind]
+ * @property {number} [at] ms since the epoch
+ * @property {string} [time] shown instead of `at`, for another clock
+ * @property {boolean} [isBad]
+ *
+ * @typedef {{ steps: Step[], notes: unknown[] }} History notes: what the steps leave out
+ * @typedef {{ name: string, label: string, run: () => unknown, isDangerous?: boolean }} Action
+ *
+ * @typedef {object} Message
+ * @property {string} title
+ * @property {unknown} [lead]
+ * @property {unknown[]} [notes] why its content is cut or missing
+ * @property {unknown} [warning]
+ * @property {Action[]} [actions]
+ * @property {Part[]} [parts]
+ * @property {unknown} [facts] its headers and properties, made with `factList`
+ * @property {History} [history]
+ * @property {unknown} [more]
+ */
+
+/** @typedef {{ name: string, text: string | null, type?: string }} Fact a header or a property */
+
+/** @param {string} name @param {string} label @param {Fact[]} facts */
+export function factList(name, label, facts) {
+  const fact = (/** @type {Fact} */ { name, text, type }) =>
+    html`<dt><code class="wrap" dir="auto">${name}</code></dt>
+      <dd>
+        ${text === null ? html`<span class="rate">null</span>` : html`<code class="wrap" dir="auto">${clipped(text, SHOWN_BYTES)}</code>`}
+        ${type ? html`<span class="message-type">${type}</span>` : ''}
+      </dd>`
+  return html`<section class="record-part" data-part=${name}>
+    <h3>${label}</h3>
+    ${facts.length ? html`<dl class="facts-list">${facts.map(fact)}</dl>` : html`<p class="rate">${t('records.noHeaders')}</p>`}
+  </section>`
+}
+
+class Viewer extends View {
+  static properties = { message: { attribute: false }, chosen: { state: true } }
+  /** The texts that were shown last, since the history changes more often. @type {WeakMap<Uint8Array, { form: string, text: string }>} */
+  #texts = new WeakMap()
+
+  constructor() {
+    super()
+    /** @type {Message} */ this.message = { title: '' }
+    /** The user's choice of how to show each part. @type {Record<string, string>} */ this.chosen = {}
+  }
+
+  render() {
+    const { title, lead, notes = [], warning, actions = [], parts = [], facts, history, more } = this.message
+    const close = () => this.dispatchEvent(new CustomEvent('close', { bubbles: true }))
+    const button = (/** @type {Action} */ { name, label, run, isDangerous }) =>
+      html`<button type="button" class="small ${isDangerous ? 'danger' : ''}" data-do=${name} @click=${run}>
+        ${label}
+      </button>`
+    return html`<div class="message-parts">
+      <div class="message-top">
+        ${
+          this.closest('dialog')
+            ? ''
+            : html`<div class="row spread">
+                <h2 tabindex="-1">${title}</h2>
+                <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${close}>×</button>
+              </div>`
+        }
+        ${lead ? html`<p class="rate" data-lead>${lead}</p>` : ''} ${warning}
+        ${notes.map((note) => html`<p class="note warn" data-note="content">${note}</p>`)}
+        ${actions.length ? html`<div class="row">${actions.map(button)}</div>` : ''}
+      </div>
+      <div class="message-column">${parts.map((part) => this.#part(part))}${facts}</div>
+      <div class="message-column">${history ? historySection(history) : ''}</div>
+      ${more}
+    </div>`
+  }
+
+  /** @param {Part} part */
+  #part({ name, label, bytes: data, none, size = data?.length ?? 0 }) {
+    const head = (/** @type {unknown} */ tools) =>
+      html`<div class="row spread">
+        <h3>${label}</h3>
+        ${tools}
+      </div>`
+    if (data === null)
+      return html`<section class="record-part" data-part=${name}>
+        ${head('')}
+        <p class="rate">${none}</p>
+      </section>`
+    const possible = forms(data, size > data.length)
+    const form = possible.find((one) => one === this.chosen[name]) ?? possible[0]
+    if (this.#texts.get(data)?.form !== form) this.#texts.set(data, { form, text: shown(data, form) })
+    const shownBytes = Math.min(data.length, SHOWN_BYTES)
+    return html`<section class="record-part" data-part=${name}>
+      ${head(
+        html`<div class="row middle forms">
+          <span class="rate">${bytes(size)}</span>
+          ${possible.map(
+            (one) =>
+              html`<button
+                type="button"
+                class="small"
+                aria-pressed=${one === form ? 'true' : 'false'}
+                aria-label="${label}: ${t(`records.form.${one}`)}"
+                @click=${() => {
+                  this.chosen = { ...this.chosen, [name]: one }
+                }}
+              >
+                ${t(`records.form.${one}`)}
+              </button>`,
+          )}
+          <button
+            type="button"
+            class="quiet small"
+            aria-label="${label}: ${t('copy.copy')}"
+            @click=${() => copy(shown(data, form, Infinity))}
+          >
+            ${t('copy.copy')}
+          </button>
+        </div>`,
+      )}
+      <pre
+        class="data as-${form}"
+        dir=${form === 'text' ? 'auto' : 'ltr'}
+        tabindex="0"
+        role="group"
+        aria-label=${label}
+      ><code>${this.#texts.get(data)?.text}</code></pre>
+      ${size > shownBytes ? html`<p class="rate">${t('records.cut', { shown: { bytes: shownBytes }, size: { bytes: size } })}</p>` : ''}
+    </section>`
+  }
+}
+customElements.define('tabmq-message', Viewer)
+
+/** The first time is a time of day, and the later ones count from it. @param {History} history */
+function historySection({ steps, notes }) {
+  const first = steps.find(({ at }) => at !== undefined)
+  const timeOf = (/** @type {Step} */ step) => {
+    if (step.time !== undefined || step.at === undefined) return step.time ?? ''
+    return step === first
+      ? time(step.at, true)
+      : `+${duration(Math.max(0, Math.floor(step.at) - Math.floor(first?.at ?? 0)))}`
+  }
+  const line = (/** @type {Step} */ step) =>
+    html`<li data-step=${step.kind ?? nothing}>
+      <span class="rate">${timeOf(step)}</span> <span class=${step.isBad ? 'bad' : ''}>${step.text}</span>
+    </li>`
+  return html`<section class="record-part" data-history>
+    <h3>${t('messages.history')}</h3>
+    ${
+      steps.length
+        ? html`<ol class="message-steps">
+            ${steps.map(line)}
+          </ol>`
+        : ''
+    }
+    ${notes.map((note) => html`<p class="hint">${note}</p>`)}
+  </section>`
+}

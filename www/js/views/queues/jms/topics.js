@@ -1,0 +1,7 @@
+// Inspect for ActiveMQ: the topics and their subscriptions. `#/subscriptions/NAME` is the page of a subscription.
+import { Destinations } from './destinations.js'
+
+class Topics extends Destinations {
+  /** @type {Destinations['kind']} */ kind = 'topic'
+}
+customElements.define('tabmq-jms-topics', Topics)

@@ -1,0 +1,87 @@
+// The history of one record, as far as the brokers and this page's clients have reported it.
+import { html } from 'lit'
+import { partitionOfKey } from '../../../sdk/index.js'
+import { app } from '../../app.js'
+import { t } from '../../i18n/index.js'
+import { lastKnown } from '../last-known.js'
+
+/** @typedef {import('../messages/viewer.js').Step} Step */
+
+const STEPS_MAX = 50
+const GROUPS_MAX = 20
+/** The order of steps within one ms. */
+const ORDER = ['sent', 'truncated', 'appended', 'copied', 'watermark', 'acked', 'delivered', 'committed', 'lost']
+
+export class RecordHistory {
+  #topic
+  #place
+  /** They stay when the journal forgets them. @type {import('../../state/ledger/journal.js').Step[]} */ #steps = []
+  #seen = 0
+  #isCut = false
+
+  /** @param {string} topic @param {import('./merge.js').Place & { isLost?: boolean }} place */
+  constructor(topic, place) {
+    this.#topic = topic
+    this.#place = place
+  }
+
+  /** @param {import('./reader.js').Row | null} row @returns {import('../messages/viewer.js').History} */
+  now(row) {
+    this.#catchUp()
+    const count = (/** @type {string} */ kind) => this.#steps.filter((step) => step.kind === kind).length
+    /** @type {Step[]} */
+    const steps = this.#steps.map(({ kind, who, group = '', at, to }) => ({
+      ...{ kind, at, isBad: kind === 'lost' || kind === 'truncated' },
+      text: t(`messages.record.${kind}`, { who: String(who), group, to }),
+    }))
+    if (row && !row.batch.control) steps.splice(steps[0]?.kind === 'sent' ? 1 : 0, 0, this.#partitioning(row))
+    const groups = this.#place.isLost ? [] : this.#groups()
+    const notes = [
+      count('appended') > 1 && t('messages.reusedOffset'),
+      !count('sent') && t(this.#steps.length ? 'messages.noProducer' : 'messages.noSteps'),
+      (this.#isCut || groups.length > GROUPS_MAX) && t('messages.manySteps'),
+      this.#steps.length > 0 && t('messages.ownClients'),
+    ]
+    return { steps: [...steps, ...groups.slice(0, GROUPS_MAX)], notes: notes.filter(Boolean) }
+  }
+
+  #catchUp() {
+    if (!app.ledger) return
+    const { journal } = app.ledger
+    const { partition, offset } = this.#place
+    const own = app.ledger.find(this.#topic, partition)
+    const news = journal.since(this.#seen, ({ book, from, to }) => book === own && from <= offset && offset < to)
+    this.#seen = journal.count
+    this.#isCut ||= this.#steps.length + news.length > STEPS_MAX
+    this.#steps = [...this.#steps, ...news]
+      .sort((a, b) => Math.floor(a.at) - Math.floor(b.at) || ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind))
+      .slice(0, STEPS_MAX)
+  }
+
+  /** A record does not tell how its partition was chosen, so this only compares. @param {import('./reader.js').Row} row @returns {Step} */
+  #partitioning({ key, partition }) {
+    const count = app.store.sources.partitions(this.#topic).length
+    const hashed = key && count ? partitionOfKey(key, count) : null
+    const how = count === 1 ? 'only' : hashed === null ? 'noKey' : hashed === partition ? 'byKey' : 'otherwise'
+    return { kind: 'partitioned', text: t(`messages.partition.${how}`, { partition, hashed, count }) }
+  }
+
+  /** Where each group stands now, unless its commit is among the steps. @returns {Step[]} */
+  #groups() {
+    const { partition, offset } = this.#place
+    const name = `${this.#topic}-${partition}`
+    return [...app.store.model.groups].flatMap(([group, { kind, committed, shared }]) => {
+      const isShared = kind === 'share'
+      const next = isShared ? shared[name]?.start : committed[name]
+      if (typeof next !== 'number' || next < 0) return []
+      const isPast = next > offset
+      if (isPast && this.#steps.some((step) => step.kind === 'committed' && step.who === group)) return []
+      // A share group may have finished a record after its first unfinished one.
+      if (isShared && !isPast) return []
+      const state = isShared ? 'finished' : isPast ? 'past' : 'before'
+      const silence = isShared ? null : app.store.sources.coordinator(group)
+      const text = html`${t(`messages.group.${state}`, { group, offset: next })} ${lastKnown(silence)}`
+      return [{ kind: `group-${state}`, text }]
+    })
+  }
+}

@@ -1,0 +1,57 @@
+// "Edit and resend" for a Kafka record.
+import { html } from 'lit'
+import { partitionOfKey } from '../../../sdk/index.js'
+import { app } from '../../app.js'
+import { t } from '../../i18n/index.js'
+import { field, wholeNumber } from '../../kit/field.js'
+import { headersOf } from '../messages/bytes.js'
+import { Data, bytesOf, editable, resend } from '../messages/resend.js'
+
+/** @typedef {[string, Uint8Array | null]} Header */
+
+const countOf = (/** @type {string} */ topic) => app.store.sources.partitions(topic).length
+
+/** @param {string} topic @param {import('./reader.js').Row} row */
+export function resendRecord(topic, row) {
+  const key = new Data({ name: 'key', label: t('record.key'), bytes: row.key }, { isNullable: true })
+  const value = new Data({ name: 'value', label: t('record.value'), bytes: row.value }, { isNullable: true })
+  // A key that another partitioner has placed must stay in its partition, or its records lose their order.
+  const isPlaced = row.key !== null && countOf(topic) > 0 && partitionOfKey(row.key, countOf(topic)) !== row.partition
+  return resend({
+    values: { topic, partition: isPlaced ? String(row.partition) : '' },
+    rules: {
+      topic: (name) => (app.store.userTopics().includes(name) ? '' : t('topics.none', { topic: name })),
+      partition: (text, values) => text.trim() && wholeNumber(0, Math.max(0, countOf(values.topic) - 1))(text, values),
+    },
+    data: [key, value],
+    headers: {
+      label: t('records.headers'),
+      rows: headersOf(row.headers).map((original) => ({ name: original[0], ...editable(original[1]), original })),
+      types: ['text', 'hex', 'null'].map((value) => ({ value, label: t(`messages.as.${value}`) })),
+      parse: (name, type, text) => /** @type {Header} */ ([name, bytesOf(type, text)]),
+      renamed: ([, bytes], name) => /** @type {Header} */ ([name, bytes]),
+    },
+    fields: (form, headers) =>
+      html`<div class="row">
+          ${field(form, 'topic', { label: t('topics.topic'), list: app.store.userTopics(), width: 24 })}
+          ${field(form, 'partition', { label: t('topics.partition'), width: 8, placeholder: t('produce.byKey') })}
+        </div>
+        ${key.view(form, 'text')} ${value.view(form, 'textarea')} ${headers}`,
+    async send(values, headers, signal) {
+      const producer = app.kafka.producer()
+      const place = values.partition.trim() ? { partition: Number(values.partition) } : {}
+      const messages = [{ ...place, key: key.bytes(values), value: value.bytes(values), headers }]
+      // After Cancel the record must not be sent any more.
+      signal.addEventListener('abort', () => producer.disconnect({ force: true }))
+      try {
+        const [{ partition, baseOffset }] = await producer.send({ topic: values.topic, acks: -1, messages })
+        const sent = { topic: values.topic, partition }
+        return baseOffset === undefined
+          ? t('produce.ackedTwice', sent)
+          : t('messages.resentRecord', { ...sent, offset: Number(baseOffset) })
+      } finally {
+        producer.disconnect().catch(() => {})
+      }
+    },
+  })
+}

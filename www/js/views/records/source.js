@@ -1,0 +1,212 @@
+// A topic's records for the message list: merged, live, and searched if there is a test.
+import { html } from 'lit'
+import { emptyState } from '../../kit/parts.js'
+import { app } from '../../app.js'
+import { number, t } from '../../i18n/index.js'
+import { isCompacted, leading } from '../topics/facts.js'
+import { lastKnown } from '../last-known.js'
+import { Source } from '../messages/list.js'
+import { FORMATS } from './lines.js'
+import { Listing } from './listing.js'
+import { Matches, scannerOf } from './matches.js'
+import { sizeOf } from './merge.js'
+import { Reader } from './reader.js'
+import { brief, columns, line } from './row.js'
+
+/**
+ * @typedef {import('./merge.js').Place} Place
+ * @typedef {{ topic: string, partition: number | null, newestFirst: boolean, test: import('../messages/filter.js').Test | null }}
+ *   Selection partition: null for all
+ */
+
+/** The most partitions that a sentence names. */
+const NAMED_MAX = 20
+
+/** The committed offsets of the partitions that have a leader. @param {Pick<Selection, 'topic' | 'partition'>} selection */
+export const rangesOf = (selection) =>
+  partitionsOf(selection).flatMap((partition) => {
+    const { logStart, highWatermark: to } = leading(partition)
+    return partition.leader === null ? [] : [{ partition: partition.index, from: Math.min(logStart, to), to }]
+  })
+
+/** @param {Pick<Selection, 'topic' | 'partition'>} selection */
+const partitionsOf = ({ topic, partition }) =>
+  app.store.sources
+    .partitions(topic)
+    .map((one, index) => Object.assign(one, { index }))
+    .filter(({ index }) => partition === null || index === partition)
+
+/** @extends {Source<Place>} */
+export class RecordSource extends Source {
+  #selection
+  #showAll
+  /** @type {Listing<import('./reader.js').Row, import('./row.js').Brief> | Matches | undefined} */ #rows
+  /** @type {Reader | undefined} */ #reader
+  #abort = new AbortController()
+  /** @type {import('./merge.js').Range[]} */ #ranges = []
+  /** The leaders' epochs. With another leader a log may be another one, so the list is read again. */ #epochs = ''
+  /** The record to scroll to when it is listed. @type {Place | null} */ #due = null
+
+  /** @param {Selection} selection @param {() => void} showAll called when the reader asks for all partitions */
+  constructor(selection, showAll) {
+    super()
+    this.#selection = selection
+    this.#showAll = showAll
+  }
+
+  watch() {
+    return app.store.watch(['topics', 'progress', 'page'], () => this.requestUpdate(), { everyMs: 250 })
+  }
+
+  close() {
+    super.close()
+    this.#abort.abort()
+  }
+
+  /** Scrolls to a record. @param {Place} place */
+  reveal(place) {
+    this.#due = place
+    this.requestUpdate()
+  }
+
+  willUpdate() {
+    const ranges = rangesOf(this.#selection)
+    // After a start, leaders report their logs one by one. A search then begins again, so that its matches are merged.
+    const epochs = partitionsOf(this.#selection)
+      .map((one) => one.leader !== null && `${one.leaderEpoch} ${this.#selection.test && !leading(one).highWatermark}`)
+      .join()
+    if (!this.#rows) this.#open(ranges)
+    else if (epochs !== this.#epochs || ranges.some(({ to }, at) => to < this.#ranges[at].to)) {
+      const top = this.virtual?.top ? this.virtual.first : NaN
+      const visible = Array.from({ length: top >= 0 ? 20 : 0 }, (_, row) => this.#rows?.at(top + row))
+      this.#due ??= visible.find((row) => ranges.some(({ partition }) => partition === row?.partition)) ?? null
+      this.#open(ranges)
+    } else if (this.isLive || this.#due) this.#ranges = ranges
+    this.#epochs = epochs
+    this.#rows?.update(this.#ranges)
+  }
+
+  async updated() {
+    const [rows, due] = [this.#rows, this.#due]
+    if (!due || this.searching.running) return
+    if (!this.#ranges.some(({ partition, to }) => partition === due.partition && due.offset < to)) return
+    this.#due = null
+    // If the record can't be read, neither can the visible rows, and they tell why.
+    if (rows instanceof Listing) await rows.locate(due).catch(() => {})
+    this.requestUpdate()
+    await this.list?.updateComplete
+    const [list, index] = [this.virtual, rows?.indexOf(due) ?? -1]
+    if (rows !== this.#rows) this.#due ??= this.picked && due
+    if (!list || index < 0 || rows !== this.#rows) return
+    list.active = index
+    list.scrollToIndex(index, true)
+  }
+
+  /** @param {import('./merge.js').Range[]} ranges */
+  #open(ranges) {
+    const { topic, newestFirst, test } = this.#selection
+    this.close()
+    const { signal } = (this.#abort = new AbortController())
+    const reader = (this.#reader = new Reader(topic, signal))
+    /** @type {import('./listing.js').Viewer} */
+    const viewer = {
+      changed: () => this.requestUpdate(),
+      isFollowing: () => this.isFollowing,
+      spliced: (index, removed, added) => {
+        if (signal.aborted || this.isFollowing) return
+        this.virtual?.splice(index, removed, added)
+        if (index === 0 && removed === 0) this.unseen += added
+        this.requestUpdate()
+      },
+    }
+    this.#ranges = ranges
+    this.toTop()
+    const rows = (this.#rows = test
+      ? new Matches(reader, { test, newestFirst, viewer })
+      : new Listing(reader, ranges, { newestFirst, keep: brief, viewer }))
+    if (rows instanceof Matches)
+      this.searching.run(t('records.searching'), (job) =>
+        rows.search(new Reader(topic, job.signal), ranges, job.progress),
+      )
+  }
+
+  /** @returns {import('../messages/list.js').Content<Place> | null} */
+  content() {
+    const rows = this.#rows
+    if (!rows) return null
+    const { topic, test } = this.#selection
+    const count = t(isCompacted(topic) ? 'records.countAtMost' : 'records.count', { count: rows.count })
+    const silence = partitionsOf(this.#selection).find((one) => one.silence && one.leader === null)?.silence
+    const ends = new Map(this.#ranges.map(({ partition, to }) => [partition, to]))
+    const waiting = this.isLive
+      ? 0
+      : sizeOf(rangesOf(this.#selection).map((one) => ({ ...one, from: ends.get(one.partition) ?? one.to })))
+    return {
+      label: t('records.title'),
+      heading: rows instanceof Matches ? rows.summary : count,
+      waiting: waiting ? t('records.waiting', { count: waiting }) : '',
+      unseen: t('records.unseen', { count: this.unseen }),
+      note: silence ? html`<p class="note warn" data-unreadable>${this.#missing()} ${lastKnown(silence)}</p>` : '',
+      failure: rows.failure,
+      retry: () => rows.retry(),
+      count: rows.count,
+      columns: columns(),
+      row: (index) => {
+        const found = rows.at(index)
+        if (!found) return undefined
+        const { transaction, partition } = found
+        const outcome =
+          transaction === null ? null : this.#reader?.outcomeOf(found, transaction, ends.get(partition) ?? 0)
+        return line(found, outcome ?? null)
+      },
+      refAt: (index) => rows.at(index),
+      selected: this.picked ? rows.indexOf(this.picked) : -1,
+      empty: () =>
+        test
+          ? emptyState(t(this.searching.running ? 'records.nothingYet' : 'records.nothing'))
+          : silence
+            ? ''
+            : this.#empty(),
+      saving: () => this.#saving(),
+    }
+  }
+
+  #empty() {
+    if (this.#selection.partition === null || !sizeOf(rangesOf({ ...this.#selection, partition: null })))
+      return emptyState(t('records.empty'), html`<a href="#/produce">${t('records.send')}</a>`)
+    return emptyState(
+      t('records.elsewhere'),
+      html`<button type="button" data-do="all" @click=${this.#showAll}>${t('records.showAll')}</button>`,
+    )
+  }
+
+  /** The sentence about the partitions without a leader. */
+  #missing() {
+    const missing = partitionsOf(this.#selection).flatMap(({ leader, index }) => (leader === null ? [index] : []))
+    const partitions =
+      missing.slice(0, NAMED_MAX).join(', ') + (missing.length > NAMED_MAX ? `, … (${number(missing.length)})` : '')
+    return missing.length ? t('records.unreadable', { partitions }) : ''
+  }
+
+  /** @returns {import('../messages/save.js').Saving} */
+  #saving() {
+    const { topic, newestFirst, test } = this.#selection
+    return {
+      title: t(test ? 'records.saveMatches' : 'records.saveAll'),
+      name: topic,
+      write: async (format, { signal, progress, measured, add }) => {
+        const { head, line } = FORMATS[format]
+        const [ranges, missing] = [this.#ranges, this.#missing()]
+        const keep = (/** @type {import('./reader.js').Row} */ row) => (!test || test(row) ? measured(line(row)) : null)
+        const slices = scannerOf(new Reader(topic, signal), ranges).scan(ranges, newestFirst, keep, progress)
+        let count = 0
+        add([head])
+        for await (const { kept } of slices) {
+          count += kept.length
+          add(kept)
+        }
+        return (file) => `${t('records.saved', { count, ...file })} ${missing}`.trim()
+      },
+    }
+  }
+}
