@@ -4,6 +4,7 @@
 const WINDOW_MS = 5000
 /** The most points of a chart. */
 const POINTS_MAX = 600
+const AXIS_MIN_MS = 10_000
 
 export class Rates {
   /** Oldest first. @type {{ at: number, counts: Map<string, number> }[]} */ #samples = []
@@ -51,11 +52,12 @@ export class Rates {
   }
 
   /**
-   * The last seconds as `<tabmq-chart>` takes them. The time axis is that long from the first point on.
+   * The last seconds as `<tabmq-chart>` takes them. The time axis grows to that length.
    * @param {number} seconds @param {number[]} series which of each point's values
    */
   chart(seconds, series) {
-    const from = (this.#points.at(-1)?.at ?? Date.now()) - seconds * 1000
+    const to = this.#points.at(-1)?.at ?? Date.now()
+    const from = Math.max(to - seconds * 1000, Math.min(this.#points[0]?.at ?? to, to - AXIS_MIN_MS))
     const points = [{ at: from, values: [] }, ...this.#points.filter(({ at }) => at > from)]
     return [points.map(({ at }) => at / 1000), ...series.map((n) => points.map(({ values }) => values[n] ?? null))]
   }

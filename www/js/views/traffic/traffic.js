@@ -8,6 +8,7 @@ import { useStyles } from '../../kit/styles.js'
 import '../../kit/table.js'
 import { View } from '../../kit/view.js'
 import { lastKnown } from '../last-known.js'
+import '../messages/recent.js'
 import { KafkaClients } from './kafka-clients.js'
 
 await addTexts('traffic')
@@ -17,7 +18,7 @@ useStyles('./traffic.css', import.meta.url)
 
 /** The time that the chart shows. */
 const CHART_SECONDS = 60
-const CHART_HEIGHT_PX = 120
+const CHART_HEIGHT_PX = 130
 
 /** @param {number} value */
 const perSecond = (value) => t('charts.aSecond', { value: number(value, value < 10 ? 1 : 0) })
