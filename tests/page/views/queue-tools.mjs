@@ -28,6 +28,12 @@ export const hasDone = (page, name, wanted) =>
     wanted.map((text) => `✓ ${text}`),
   )
 
+/** The action or the card of the button that has the focus. @param {Page} page */
+export const focused = (page) =>
+  page.evaluate(
+    () => document.activeElement.getAttribute('data-do') ?? document.activeElement.getAttribute('data-menu'),
+  )
+
 /** @param {Page} page @param {string} name of the card @param {string} action */
 export async function choose(page, name, action) {
   await page.click(`[data-menu="${name}"]`)
@@ -84,6 +90,7 @@ export async function openCafe(t, view = 'rabbitmq') {
   const page = await open(t, { view, query: 'demo=off' })
   await page.click('tabmq-presets button')
   await page.click('[data-preset=cafe]')
+  await page.waitForSelector('dialog', { state: 'detached' })
   await running(page, view === 'rabbitmq' ? 3 : 4)
   return page
 }

@@ -1,28 +1,40 @@
-// Queues on the page, as a user drives them: Play, a dropped definitions.json, Inspect and Code.
+// Play for RabbitMQ's clients, as a user drives it. The six patterns are in patterns.test.mjs.
 import assert from 'node:assert/strict'
-import { until } from '../../support/browser.mjs'
-import { becomes, goTo, says, violations } from '../../support/page.mjs'
+import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { becomes, closeDialogs, goTo, openPage, ready, says, switchTo, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
-import { MARKUP, SENTENCE, choose, holds, open, submit, texts, waitsIn } from './queue-tools.mjs'
+import {
+  MARKUP,
+  SENTENCE,
+  add,
+  card,
+  choose,
+  drag,
+  fill,
+  focused,
+  hasDone,
+  holds,
+  open,
+  openCafe,
+  running,
+  send,
+  submit,
+  texts,
+  waitsIn,
+} from './queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** Opens the example by its button, without the demo of Kafka. @param {import('node:test').TestContext} t */
-async function openExample(t) {
-  const page = await open(t, { query: 'demo=off' })
-  await page.click('[data-do=example]')
-  await becomes(() => page.locator('.qp-consumer.running').count(), 3)
-  return page
-}
+/** Calls the management API through the page. @param {Page} page @param {[method: string, path: string, body?: object]} call */
+const api = (page, ...call) =>
+  page.evaluate(
+    async ([module, call]) => (await import(String(module))).server.api(...call),
+    ['/js/queues/server.js', call],
+  )
 
-/** @param {Page} page @param {string} key @param {string[]} texts */
-async function send(page, key, ...texts) {
-  await page.fill('[name=key]', key)
-  for (const text of texts) {
-    await page.fill('[name=message]', text)
-    await page.keyboard.press('Enter')
-  }
-}
+/** The queue of each consumer that the server has. @param {Page} page @param {string} vhost */
+const consumersOf = async (page, vhost) =>
+  (await api(page, 'GET', `consumers/${encodeURIComponent(vhost)}`)).map(({ queue }) => queue.name)
 
 /** @param {Page} page @param {unknown} content @param {string} [selector] */
 const drop = (page, content, selector = 'main') =>
@@ -36,130 +48,253 @@ const drop = (page, content, selector = 'main') =>
     typeof content === 'string' ? content : JSON.stringify(content),
   )
 
-testMore(
-  'a first visit: the switch, one press of Send, the flight along the binding, and a key without a route',
-  async (t) => {
-    const page = await open(t, { view: 'play', reducedMotion: 'no-preference' })
-    await page.waitForSelector('tabmq-play [data-arrived]')
-    await page.click('.product-tabs >> text=RabbitMQ')
-    await becomes(() => page.locator('.qp-consumer.running').count(), 3)
-    assert.equal(await page.locator('main .primary').count(), 1)
-    assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'it fits the window')
-    await says(page, '[data-journal]', /__queues, on brokers 1, 2, 3/)
-    await page.evaluate(() => {
-      const flights = /** @type {any} */ (globalThis.flights = [])
-      const { animate } = Element.prototype
-      Element.prototype.animate = function (frames, options) {
-        flights.push(frames)
-        return animate.call(this, frames, options)
-      }
+testMore('a first visit has one field, one queue and one consumer, and nothing of the other brokers', async (t) => {
+  const page = await open(t, { view: 'play', reducedMotion: 'no-preference' })
+  await page.waitForSelector('tabmq-play [data-arrived]')
+  await switchTo(page, 'rabbitmq')
+  await running(page, 1)
+  assert.equal(await page.locator('.play-form :is(input, select):visible').count(), 1)
+  assert.deepEqual(await texts(page, '.qp-queue b'), ['hello'])
+  assert.equal(await page.locator('main .primary').count(), 1)
+  assert.doesNotMatch(await page.textContent('main'), /__queues/)
+  assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'it fits the window')
+  await page.evaluate(() => {
+    const flights = /** @type {any} */ (globalThis.flights = [])
+    const { animate } = Element.prototype
+    Element.prototype.animate = function (frames, options) {
+      flights.push(frames)
+      return animate.call(this, frames, options)
+    }
+  })
+  await page.click('main .primary')
+  /** The keys at whose left end a chip has been. */
+  const passed = () =>
+    page.$$eval('.qp-key', (keys) => {
+      const origin = document.querySelector('.pic-flights').getBoundingClientRect()
+      const points = /** @type {any} */ (globalThis).flights
+        .flat()
+        .flatMap(({ transform }) => (transform ? [transform.match(/[\d.]+/g)] : []))
+      const isPassed = ({ x, y, height }) =>
+        points.some(([a, b]) => Math.hypot(x - origin.x - a, y + height / 2 - origin.y - b) < 3)
+      return keys
+        .filter((key) => isPassed(key.getBoundingClientRect()))
+        .map((key) => key.querySelector('bdi').textContent)
     })
-    await page.click('main .primary')
-    await says(page, SENTENCE, /orders routed “tea” to the queue bar\. barista-\d (has|acked) it/)
-    /** The keys at whose left end a chip has been. */
-    const passed = () =>
-      page.$$eval('.qp-key', (keys) => {
-        const origin = document.querySelector('.pic-flights').getBoundingClientRect()
-        const points = /** @type {any} */ (globalThis).flights.flat().map(({ transform }) => transform.match(/[\d.]+/g))
-        const isPassed = ({ x, y, height }) =>
-          points.some(([a, b]) => Math.hypot(x - origin.x - a, y + height / 2 - origin.y - b) < 3)
-        return keys
-          .filter((key) => isPassed(key.getBoundingClientRect()))
-          .map((key) => key.querySelector('bdi').textContent)
-      })
-    await becomes(passed, ['drink.*'])
-    await says(page, SENTENCE, /barista-\d acked it, so bar deleted it/)
-    await send(page, 'book', MARKUP)
-    await says(page, SENTENCE, /No binding of orders matches “book”, so “<img src=x>” is in no queue/)
-    await says(page, '[data-node="exchange:orders"] .qp-note', /no route for “book”/)
-    assert.equal(await page.locator('main img').count(), 0)
+  await becomes(passed, ['hello'])
+  await hasDone(page, 'worker-1', ['hello'])
+  await page.click(`${card('worker-1')} [data-message]`)
+  await says(page, 'dialog [data-history]', /worker-1/)
+  await page.keyboard.press('Escape')
+  await send(page, { key: 'book' }, MARKUP)
+  await says(page, '[data-node="exchange:"] .qp-note', /book/)
+  assert.equal(await page.locator('main img').count(), 0)
 
-    await goTo(page, 'topics')
-    await says(page, 'tabmq-table', /coffee-orders/)
-    assert.doesNotMatch(await page.textContent('tabmq-table'), /__queues/)
-    await page.click('[data-entry=play]')
-    await page.waitForSelector('tabmq-rabbitmq')
-  },
-)
+  // ActiveMQ's destinations and Kafka's topics are in the virtual host /.
+  await switchTo(page, 'activemq')
+  await page.waitForSelector('tabmq-activemq .qp-consumer.running')
+  await add(page, 'destination', { name: 'news', kind: 'topic' })
+  await add(page, 'consumer', { from: '/topic/news' })
+  await switchTo(page, 'rabbitmq')
+  await page.selectOption('[name=vhost]', '/')
+  await says(page, SENTENCE, /has no queue/)
+  await add(page, 'consumer', { queue: 'coffee-orders', workMs: '0' })
+  await becomes(() => texts(page, '.qp-queue b'), ['coffee-orders'])
+  await page.waitForSelector(`${card('worker-1')} li.done`)
+
+  await goTo(page, 'topics')
+  await says(page, 'tabmq-table', /coffee-orders/)
+  assert.doesNotMatch(await page.textContent('tabmq-table'), /__queues/)
+})
+
+test('what was built survives a reload, and only one of two tabs runs it', async (t) => {
+  const [browser, site] = [await openChromium(t), await startSite(t)]
+  const first = await openPage(browser, site, { view: 'rabbitmq' })
+  await choose(first, 'Virtual host', 'add-vhost')
+  await submit(first, { name: 'shop' })
+  await becomes(() => first.inputValue('[name=vhost]'), 'shop')
+  await add(first, 'queue', { name: 'jobs' })
+  await add(first, 'consumer', { name: 'cook', acks: 'manual', prefetch: '2' })
+  await add(first, 'consumer', { name: 'idle' })
+  await choose(first, 'idle', 'kill')
+  await add(first, 'producer', { name: 'clock', text: 'tick {n}', everyMs: '3600000', persistent: false })
+  await holds(first, 'cook', ['tick 1'])
+  await fill(first, '.play-form', { headers: 'version=2' })
+  await first.evaluate(() => history.replaceState(null, '', '#/rabbitmq'))
+  await first.reload()
+  await holds(first, 'cook', ['tick 1'])
+  await says(first, card('cook'), /prefetch 2/)
+  await first.waitForSelector(`${card('idle')}.crashed`)
+  assert.equal(await first.inputValue('[name=headers]'), 'version=2')
+  await first.click('[data-do=ack-cook]')
+  await choose(first, 'clock', 'remove')
+
+  const second = await openPage(browser, site, { view: 'rabbitmq' })
+  await second.waitForSelector('[data-do=run-here]')
+  await running(second, 1)
+  await send(second, {}, 'cake')
+  await holds(second, 'cook', ['cake'])
+  assert.deepEqual(await consumersOf(second, 'shop'), ['jobs'])
+  assert.equal(await second.locator('[data-do=ack-cook]').count(), 0)
+  await second.click('[data-do=run-here]')
+  await second.click('[data-do=ack-cook][aria-disabled=false]')
+  await hasDone(second, 'cook', ['cake'])
+  await first.bringToFront()
+  await first.waitForSelector('[data-do=run-here]')
+  assert.deepEqual(await consumersOf(first, 'shop'), ['jobs'])
+
+  // A change in the waiting tab moves the clients there, and the other tab takes over when that one closes.
+  await choose(first, 'idle', 'remove')
+  await second.waitForSelector(card('idle'), { state: 'detached' })
+  await first.close()
+  await second.waitForSelector(`${card('cook')}.running [data-do=ack-cook]`)
+  await until(
+    'the server runs in the second tab',
+    async () => (await consumersOf(second, 'shop').catch(() => [])).length === 1,
+  )
+  assert.equal(await second.locator('[data-do=run-here], .toast.bad').count(), 0)
+})
 
 testMore('acks by hand, a prefetch, a killed consumer and a killed queue server lose no message', async (t) => {
-  const page = await openExample(t)
-  await send(page, 'food.x', 'a', 'b', 'c', 'd', 'e')
+  const page = await openCafe(t)
+  await send(page, { key: 'food.x' }, 'a', 'b', 'c', 'd', 'e')
   await holds(page, 'cook', ['a'])
   await waitsIn(page, 'kitchen', ['b', 'c', 'd', 'e'])
-  await page.focus('[data-do=ack-cook]')
+  for (const key of ['Tab', 'Tab']) await page.keyboard.press(key)
+  await says(page, ':focus', /^Ack “a” at cook$/)
   await page.keyboard.press('Enter')
   await holds(page, 'cook', ['b'])
   await page.click('[data-do=requeue-cook]')
   await holds(page, 'cook', ['↻ b'])
   await page.click('[data-do=reject-cook]')
-  await says(
-    page,
-    SENTENCE,
-    /cook rejected “b”\. As a dead letter, it went through the exchange “failed” to “rejected”/,
-  )
   await waitsIn(page, 'rejected', ['b'])
+  await holds(page, 'cook', ['c'])
 
   await choose(page, 'cook', 'settings')
   assert.deepEqual(await violations(page), [])
   await submit(page, { prefetch: '2' })
-  await becomes(async () => (await texts(page, '.qp-consumer:has([data-menu=cook]) li:not(.done)')).length, 2)
   await holds(page, 'cook', ['↻ c', 'd'])
   await choose(page, 'kitchen', 'consume')
-  await submit(page, { prefetch: '5' })
+  await submit(page, { acks: 'manual', prefetch: '5' })
   await holds(page, 'worker-1', ['e'])
-  await page.click('[data-do=kill-cook]')
-  await says(page, SENTENCE, /cook was killed before it acked “c”\. It was delivered again, to worker-1/)
+  await choose(page, 'cook', 'kill')
   await holds(page, 'worker-1', ['e', '↻ c', '↻ d'])
+  assert.equal(await focused(page), 'cook')
+  await choose(page, 'barista-2', 'remove')
+  await running(page, 2)
+  assert.equal(await focused(page), 'add-consumer')
 
   await page.click('[data-do=kill-server]')
   await says(page, '.qp-head', /killed/)
   await says(page, '.qp-foot', /last known/)
-  await send(page, 'food.x', 'late')
+  await send(page, {}, 'late')
   await says(page, '[data-note=send]', /not running/)
   assert.equal(await page.inputValue('[name=message]'), 'late')
   assert.deepEqual(await violations(page), [])
   await page.click('[data-do=start-server]')
   await holds(page, 'worker-1', ['↻ c', '↻ d', '↻ e'])
-  await page.waitForSelector('.qp-consumer.crashed [data-do=start-cook]')
+  await page.waitForSelector(`${card('cook')}.crashed`)
   await page.waitForSelector('.last-known', { state: 'detached' })
   await page.click('main .primary')
   await holds(page, 'worker-1', ['↻ c', '↻ d', '↻ e', 'late'])
-  await page.reload()
-  await holds(page, 'cook', ['↻ c'])
 })
 
-testMore(
-  'exchanges, queues and bindings are added and removed, and Play asks nothing while it is not seen',
-  async (t) => {
-    const page = await open(t, { query: 'demo=off&storage=memory' })
-    await says(page, SENTENCE, /has no queue/)
-    await page.click('[data-do=add-exchange]')
-    await submit(page, { name: 'a/b #1', type: 'headers' })
+testMore('a user builds on the picture', async (t) => {
+  const page = await open(t, { query: 'demo=off&storage=memory' })
+  await says(page, SENTENCE, /has no queue/)
+  const keys = async () => (await texts(page, '.qp-key bdi')).sort()
+
+  await t.test('headers have types, and bindings are removed by a click', async () => {
+    await add(page, 'exchange', { name: 'a/b #1', type: 'headers' })
     await page.click('[data-do=add-queue]')
     await page.fill('dialog [name=name]', 'amq.mine')
     await page.keyboard.press('Enter')
     await says(page, 'dialog .error', /belong to the queue server/)
-    await submit(page, { name: MARKUP, source: 'a/b #1', key: 'size=big' })
+    await submit(page, { name: MARKUP, source: 'a/b #1', key: 'version=2, id=3000000000' })
+    await page.waitForSelector('.qp-queue')
     await choose(page, 'a/b #1', 'send')
-    await page.fill('[name=headers]', 'size=big')
-    await send(page, '', 'one')
-    await waitsIn(page, MARKUP, ['one'])
+    await send(page, { headers: 'version' }, 'wrong')
+    await says(page, '.play-form .error', /Write “version” as name=value/)
+    await send(page, { headers: 'version="2", id=3000000000' }, 'text')
+    await send(page, { headers: 'version=2, id=3000000000' }, 'number')
+    await waitsIn(page, MARKUP, ['number'])
     await choose(page, MARKUP, 'bind')
     await submit(page, { source: 'amq.direct', key: 'k~%' })
-    await becomes(async () => (await texts(page, '.qp-key bdi')).sort(), ['k~%', 'size=big'])
-    for (const key of ['size=big', 'k~%']) {
+    for (const key of ['version=2', 'k~%']) {
       await page.click(`.qp-key:has-text("${key}")`)
       await submit(page)
     }
-    await becomes(() => texts(page, '.qp-key bdi'), [MARKUP])
-    await page.click('[data-do=add-consumer]')
-    await submit(page)
-    await holds(page, 'worker-1', ['one'])
-    await choose(page, MARKUP, 'delete')
-    await submit(page)
+    await becomes(keys, [MARKUP])
+    await add(page, 'consumer', { acks: 'manual' })
+    await holds(page, 'worker-1', ['number'])
+    for (const name of [MARKUP, 'a/b #1']) {
+      await choose(page, name, 'delete')
+      await submit(page)
+    }
     await becomes(() => page.locator('.qp-queue, .qp-consumer').count(), 0)
+  })
 
+  await t.test('bindings are made with a mouse, a finger or the keyboard', async () => {
+    await add(page, 'exchange', { name: 'front', type: 'fanout' })
+    await add(page, 'exchange', { name: 'back', type: 'direct' })
+    await add(page, 'queue', { name: 'jobs', source: '' })
+    await page.waitForSelector('[data-node="queue:jobs"]')
+    await drag(page, 'exchange:front', '[data-node="exchange:back"]')
+    await page.waitForSelector('.qp-source .qp-key')
+
+    const touch = await page.context().newCDPSession(page)
+    const middleOf = async (/** @type {string} */ selector) => {
+      const { x, y, width, height } = await page.locator(selector).boundingBox()
+      return [{ x: x + width / 2, y: y + height / 2 }]
+    }
+    const from = await middleOf('[data-node="exchange:back"] [data-handle]')
+    await touch.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: from })
+    await touch.send('Input.dispatchTouchEvent', {
+      type: 'touchMove',
+      touchPoints: await middleOf('[data-node="queue:jobs"]'),
+    })
+    await says(page, '.queue-drag', /Bind jobs to back/)
+    await touch.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] })
+    await submit(page, { key: 'finger' })
+
+    await page.focus('[data-node="exchange:back"] [data-handle]')
+    await page.keyboard.press('Enter')
+    await page.waitForSelector('dialog [name=key]:focus')
+    assert.deepEqual(await violations(page), [])
+    await page.keyboard.type('keyboard\n')
+    await page.waitForSelector('.qp-key:has-text("keyboard")')
+    await choose(page, 'front', 'send')
+    for (const key of ['finger', 'none', 'keyboard']) await send(page, { key }, key)
+    await waitsIn(page, 'jobs', ['finger', 'keyboard'])
+  })
+
+  await t.test('a consumer without acks loses what it holds, and a reply goes to reply_to', async () => {
+    await add(page, 'consumer', { acks: 'auto', workMs: '60000' })
+    await holds(page, 'worker-1', ['finger', 'keyboard'])
+    await choose(page, 'worker-1', 'kill')
+    await choose(page, 'worker-1', 'settings')
+    await submit(page, { acks: 'work', workMs: '0', replies: true, reply: '$& {body}' })
+    await choose(page, 'worker-1', 'start')
+    await add(page, 'queue', { name: 'answers', source: '', isSingle: true })
+    await says(page, '[data-node="queue:answers"]', /single active consumer/)
+    await send(page, { replyTo: 'answers', correlationId: 'c-1' }, '$1')
+    await hasDone(page, 'worker-1', ['$1'])
+    await waitsIn(page, 'answers', ['$& $1'])
+    await page.click('[data-node="queue:answers"] [data-message]')
+    await says(page, 'dialog', /correlation.id ?c-1/i)
+    await closeDialogs(page)
+  })
+
+  await t.test('a repeating producer gets its replies, and goes with its exchange', async () => {
+    await add(page, 'producer', { text: 'n{n}', everyMs: '100', awaitsReply: true, correlationId: '' })
+    await says(page, '.qp-replies', /n(\d+) → \$& n\1.*n(\d+) → \$& n\2/)
+    await choose(page, 'producer-1', 'kill')
+    await page.waitForSelector('.qp-producer.crashed')
+    await choose(page, 'front', 'delete')
+    await submit(page)
+    await page.waitForSelector('.qp-producer', { state: 'detached' })
+  })
+
+  await t.test('Play asks nothing while it is not seen', async () => {
     // That nothing happens can only be seen over time: longer than the second between two requests.
     const askedMeanwhile = () =>
       page.evaluate(async () => {
@@ -173,10 +308,78 @@ testMore(
         return count
       })
     await until('Play asks while it is seen', askedMeanwhile)
-    await goTo(page, 'share')
+    await goTo(page, 'learn')
     assert.equal(await askedMeanwhile(), 0)
+  })
+})
+
+testMore(
+  'the café of an earlier release gets its consumers, whose saved settings survive damage and go with the cluster',
+  async (t) => {
+    const page = await open(t, { view: 'topics', query: 'demo=off&name=mine' })
+    const KEY = 'tabmq.clients/mine/rabbitmq'
+    const stored = () => page.evaluate((key) => localStorage.getItem(key), KEY)
+    /** Reloads with this text in place of what was saved. @param {string} text */
+    const reloadWith = async (text) => {
+      await page.evaluate(([key, text]) => localStorage.setItem(key, text), [KEY, text])
+      await page.reload()
+    }
+    const queues = ['bar', 'kitchen'].map((name) => ({ vhost: 'cafe', name, durable: true }))
+    await api(page, 'POST', 'definitions', { vhosts: [{ name: 'cafe' }], queues })
+    await api(page, 'PUT', 'tabmq/jms/queues/cafe.orders')
+    await switchTo(page, 'activemq')
+    await goTo(page, 'activemq')
+    await running(page, 4)
+    await goTo(page, 'rabbitmq')
+    await becomes(() => texts(page, 'tabmq-rabbitmq .qp-consumer.running b'), ['barista-1', 'barista-2', 'cook'])
+
+    const saved = JSON.parse(await stored())
+    saved.consumers[0].prefetch = -1
+    await reloadWith(JSON.stringify({ ...saved, consumers: [...saved.consumers, null], producers: 7 }))
+    await says(page, '.toast.bad', /damaged/)
+    await becomes(() => texts(page, '.qp-consumer.running b'), ['barista-2', 'cook'])
+
+    const newer = '{"version":2,"other":true}'
+    await reloadWith(newer)
+    await says(page, '.toast.bad', /newer/)
+    await add(page, 'consumer')
+    assert.equal(await stored(), newer)
+
+    await goTo(page, 'cluster')
+    await page.click('[data-cluster=mine] [data-do=destroy]')
+    await Promise.all([page.waitForEvent('load'), page.click('dialog:last-of-type button.danger')])
+    assert.deepEqual(await page.evaluate(() => Object.keys(localStorage).filter((key) => key.includes('/mine/'))), [])
   },
 )
+
+testMore("an address starts no client in an app's cluster", async (t) => {
+  const [browser, site] = [await openChromium(t), await startSite(t)]
+  const owner = await openPage(browser, site, { view: 'topics' })
+  await owner.evaluate(
+    async ([sdk, amqp]) => {
+      const [{ createCluster }, { openQueues }] = await Promise.all([import(sdk), import(amqp)])
+      const definitions = {
+        queues: [
+          { vhost: '/', name: 'cafe.orders' },
+          { vhost: '/', name: 'jobs' },
+        ],
+      }
+      await openQueues(await createCluster({ name: 'shop', brokers: 1 }), { definitions })
+    },
+    ['/sdk/index.js', '/sdk/amqp.js'],
+  )
+  const page = await openPage(browser, site, { view: 'activemq', query: 'lang=en&name=shop' })
+  await page.waitForSelector('[data-node="queue:jobs"]')
+  await add(page, 'consumer', { from: '/queue/jobs' })
+  await page.waitForSelector('.running [data-do=ack-worker-1]')
+  await page.reload()
+  await ready(page)
+  await page.waitForSelector(`${card('worker-1')}.crashed`)
+  await becomes(() => consumersOf(page, '/'), [])
+  assert.equal(await page.locator('.qp-consumer').count(), 1)
+  await choose(page, 'worker-1', 'start')
+  await becomes(() => consumersOf(page, '/'), ['jobs'])
+})
 
 test('a dropped definitions.json is drawn and played, whatever its users; a wrong one changes nothing', async (t) => {
   const page = await open(t, { view: 'topics', query: 'demo=off&storage=memory' })
@@ -217,7 +420,7 @@ test('a dropped definitions.json is drawn and played, whatever its users; a wron
   await says(page, '[data-drawn]', /Queues: 1,000\. At most 60 queues/)
   assert.equal(await page.locator('.qp-queue').count(), 60)
   await page.fill('[name=filter]', 'job-999')
-  await send(page, 'job-999', 'found')
+  await send(page, { key: 'job-999' }, 'found')
   await waitsIn(page, 'job-999', ['found'])
   await page.selectOption('[name=vhost]', 'a/b')
   await page.waitForSelector('[data-node="queue:only"]')
@@ -232,81 +435,6 @@ test('a dropped definitions.json is drawn and played, whatever its users; a wron
   await goTo(page, 'queues')
   await says(page, 'main h2', /1,001 queues/)
   assert.equal(await page.locator('.toast.bad').count(), 0)
-})
-
-testMore('Inspect counts, browses, retries dead letters, purges, unbinds and deletes', async (t) => {
-  const page = await openExample(t)
-  await send(page, 'food.x', MARKUP, ...Array.from({ length: 23 }, (_, n) => `m${n}`))
-  await holds(page, 'cook', [MARKUP])
-  await page.click('[data-do=reject-cook]')
-  await says(page, '[data-node="queue:kitchen"]', /22 ready/)
-  await goTo(page, 'queues')
-  await says(page, 'tr[data-key="cafe/kitchen"]', /kitchen ?cafe ?classic ?22 ?1 ?1 ?durable x-dead-letter-exchange/)
-  await page.click('a:text-is("rejected")')
-  await page.click('.queue-messages summary')
-  await says(page, '[data-deaths]', /kitchen rejected × 1/)
-  await says(page, '.queue-messages details', /<img src=x>.*delivery_mode ?2.*x-first-death-reason/)
-  assert.deepEqual(await violations(page), [])
-  await page.click('[data-do=retry]')
-  await says(page, '.toast.good', /One dead letter is back/)
-  await says(page, '[data-counts]', /^0 ready/)
-
-  await page.evaluate(() => void (location.hash = '#/queues/kitchen?vhost=cafe'))
-  await says(page, '[data-counts]', /23 ready · 1 unacked/)
-  await says(page, '[data-panel=consumers]', /cook/)
-  await page.click('[data-do=later]')
-  await becomes(() => texts(page, '.queue-messages summary bdi'), ['m21', 'm22', MARKUP])
-  await page.click('[data-do=purge]')
-  await submit(page)
-  await says(page, '[data-counts]', /^0 ready · 1 unacked/)
-  await page.click('[data-panel=source] a:text-is("orders")')
-  await page.click('tr:has-text("food.*") [data-do=unbind]')
-  await submit(page)
-  await becomes(() => texts(page, '[data-panel=destination] code'), ['drink.*'])
-  await page.click('[data-do=delete]')
-  await submit(page)
-  await says(page, 'tabmq-table', /failed/)
-  assert.doesNotMatch(await page.textContent('tabmq-table'), /orders/)
-  await page.click('a:text-is("(default)")')
-  await says(page, '.lead', /whose name is its routing key/)
-  await page.evaluate(() => void (location.hash = '#/queues/none'))
-  await says(page, '.empty', /There is no “none”/)
-})
-
-testMore("Code: each snippet for RabbitMQ's clients runs, and Stop closes the code's connections", async (t) => {
-  const page = await open(t, { view: 'code', query: 'demo=off&storage=memory' })
-  await page.click('.product-tabs >> text=RabbitMQ')
-  const outputs = {
-    amqpWork: /(?=.*8 tasks are confirmed).*task 8/,
-    amqpTopics: /no route for login.ok.*errors <- payment.error.*errors <- login.error.*payments <- payment.card.ok/,
-    amqpRetry: /attempt 2 fails.*attempt 3 succeeds/,
-    amqpRpc: /12 squared is 144/,
-    amqpStream: /offset 0 one.*offset 2 three/,
-  }
-  await becomes(
-    () => page.$$eval('[name=snippet] option', (all) => all.map((one) => one.getAttribute('value'))),
-    Object.keys(outputs),
-  )
-  for (const [id, words] of Object.entries(outputs)) {
-    await page.selectOption('[name=snippet]', id)
-    await page.click('[data-do=run]')
-    await says(page, '.output', new RegExp(`${words.source}.*Done\\.`))
-    assert.deepEqual(await texts(page, '.output .error'), [])
-  }
-  await page.click('[data-editor=code]')
-  await page.keyboard.press('Control+a')
-  await page.keyboard.insertText(
-    "import { connect } from 'amqplib'\nconst channel = await (await connect()).createChannel()\nawait channel.consume('tasks', console.log)",
-  )
-  await page.click('[data-do=run]')
-  await says(page, '[data-state=waiting]', /Open: AMQP/)
-  await goTo(page, 'queues')
-  const consumers = () => texts(page, 'tr[data-key="%2F/tasks"] td:nth-child(6)')
-  await becomes(consumers, ['1'])
-  await goTo(page, 'code')
-  await page.click('[data-do=stop]')
-  await goTo(page, 'queues')
-  await becomes(consumers, ['0'])
 })
 
 testMore('on a run of the Lab, the views of queues say that there is no queue server', async (t) => {

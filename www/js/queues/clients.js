@@ -203,12 +203,12 @@ export class Clients {
 
   /** @param {Own} client */
   async #start(client, starts = 1) {
-    const isDue = () => client.state === 'stopped' && !this.isElsewhere && server.isUp
+    const isDue = () => client.state === 'stopped' && this.all.includes(client) && !this.isElsewhere && server.isUp
     if (!isDue()) return
     try {
       await client.connect()
     } catch (error) {
-      await this.prune(client.vhost).catch(() => {})
+      if (starts > 1) await this.prune(client.vhost).catch(() => {})
       if (!isDue()) return
       if (starts < STARTS_MAX) return void setTimeout(() => this.#start(client, starts + 1), RETRY_MS * starts)
       toast(t('queues.notConsuming', { name: client.name, reason: explain(error) }), 'bad')

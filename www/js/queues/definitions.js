@@ -30,7 +30,7 @@ export const openDefinitions = (file) => openJson(file).catch((error) => toast(e
 export async function openJson(file) {
   const name = clipped(file.name, 60)
   try {
-    if (app.source?.whyNoQueues) throw new Error(t(app.source.can('rewind') ? 'queues.notInLab' : 'queues.notInKafka'))
+    if (app.source?.whyNoQueues) throw new Error(app.source.whyNoQueues)
     if (file.size > BYTES_MAX) throw new Error(t('queues.file.large', { max: { bytes: BYTES_MAX } }))
     const given = await jsonOf(file)
     if (given?.format === SETUP_FILE.format) return openSetupFile(given)

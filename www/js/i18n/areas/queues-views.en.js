@@ -1,8 +1,6 @@
 // Play, Inspect and Code for queues.
 export default {
   'silent.queues': 'The queue server does not answer.',
-  'queues.notInLab': 'This run of the Lab has no queue server. The course has lessons on queues.',
-  'queues.notInKafka': 'This page shows a real Kafka cluster, which has no queue server.',
   'queues.opening': 'Starting the queue server…',
   'queues.notInApp': 'Your app has not opened its queues in this tab. You can start the queue server here.',
   'queues.isDown': 'The queue server is not running.',

@@ -1,7 +1,5 @@
 export default {
   'silent.queues': '큐 서버가 응답하지 않습니다.',
-  'queues.notInLab': '이 실험에는 큐 서버가 없습니다. 큐는 배우기의 수업에서 다룹니다.',
-  'queues.notInKafka': '지금은 실제 Kafka 클러스터를 보고 있어서 큐 서버가 없습니다.',
   'queues.opening': '큐 서버를 시작하는 중…',
   'queues.notInApp': '앱이 이 탭에서 큐를 열지 않았습니다. 여기서 큐 서버를 시작할 수 있습니다.',
   'queues.isDown': '큐 서버가 실행 중이 아닙니다.',

@@ -57,20 +57,20 @@ export function say(play, action, name) {
   if (drawn) play.sentence.did(action, drawn)
 }
 
-/** @param {Stage} play @param {import('./stage.js').Selection} selection @param {import('../../queues/clients.js').Own} own @param {() => unknown} change */
-function clientMenu(play, selection, own, change) {
+/** @param {Stage} play @param {'consumer' | 'producer'} kind @param {import('../../queues/clients.js').Own} own @param {() => unknown} change */
+function clientMenu(play, kind, own, change) {
   const { clients, vhost } = play
   const action = own.state === 'crashed' ? 'start' : 'kill'
   const toggle = () => {
-    if (selection.kind === 'consumer') say(play, action, own.name)
+    if (kind === 'consumer') say(play, action, own.name)
     return attempt(own.name, () => clients.put(vhost, { ...own.setup, running: action === 'start' }))
   }
   const remove = () => {
-    play.focusOn(`add-${selection.kind}`)
+    play.focusOn(`add-${kind}`)
     play.sentence.begin(() => t('build.say.removed', { name: own.name }))
     return clients.remove(own)
   }
-  return menu(play, selection, own.name, [
+  return menu(play, { kind: 'own', name: own.name }, own.name, [
     ['settings', t('queues.settings'), change],
     [action, t(`broker.${action}`), toggle],
     ['remove', t('live.do.remove'), remove],
@@ -116,25 +116,22 @@ export function clientParts(play, outcomes, change) {
   return {
     journal: () => lastKnown(play.poll.silence),
     producers: () =>
-      html`<div class="queue-more">
-        <button
-          type="button"
-          class="small quiet"
-          data-do="add-producer"
-          ?disabled=${!server.isUp || !play.composer.message}
-          @click=${() => play.act(() => askProducer(play))}
-        >
-          + ${t('build.add.producer')}
-        </button>
-        <tabmq-presets broker=${play.broker}></tabmq-presets>
-      </div>`,
-    producer({ label, connection: id, everyMs }) {
+      html`<button
+        type="button"
+        class="small quiet queue-add-producer"
+        data-do="add-producer"
+        ?disabled=${!server.isUp || !play.composer.message}
+        @click=${() => play.act(() => askProducer(play))}
+      >
+        + ${t('build.add.producer')}
+      </button>`,
+    producer({ label, everyMs }) {
       const own = everyMs ? clients.producers(vhost).find(({ name }) => name === label) : undefined
-      return own ? clientMenu(play, { kind: 'producer', id }, own, () => askProducer(play, own.setup)) : ''
+      return own ? clientMenu(play, 'producer', own, () => askProducer(play, own.setup)) : ''
     },
     consumer(drawn) {
       const own = ownOf(drawn)
-      return own ? clientMenu(play, { kind: 'consumer', id: drawn.id }, own, () => change(own)) : ''
+      return own ? clientMenu(play, 'consumer', own, () => change(own)) : ''
     },
     deliveries(drawn) {
       const own = ownOf(drawn)

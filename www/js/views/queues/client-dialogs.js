@@ -15,7 +15,7 @@ import { options } from './composer.js'
  * @typedef {object} Source a broker's fields for what a consumer reads
  * @property {Values} values
  * @property {Record<string, Rule>} rules
- * @property {(form: import('../../kit/field.js').Form) => unknown} fields
+ * @property {(form: import('../../kit/field.js').Form, name: unknown) => unknown} fields `name` is that field of a new consumer
  * @property {(values: Values, base: ConsumerBase) => import('../../queues/types.js').ConsumerSetup} setupOf
  */
 
@@ -44,7 +44,7 @@ export function askConsumer(play, before, source, { isNew }) {
   /** @param {import('../../kit/field.js').Form} form */
   function fields(form) {
     const { acks, replies } = form.values
-    return html`${isNew ? field(form, 'name', { label: t('queues.name') }) : ''} ${source.fields(form)}
+    return html`${source.fields(form, isNew ? field(form, 'name', { label: t('queues.name'), width: 14 }) : '')}
       ${field(form, 'acks', { label: t('queues.acks'), type: 'select', options: modes, hint: t(`build.acksHint.${acks}`) })}
       <div class="row queue-numbers">
         ${acks === 'manual' ? '' : field(form, 'workMs', { label: t('build.workMs'), type: 'number', width: 8, hint: t('build.workHint') })}

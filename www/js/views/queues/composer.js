@@ -25,7 +25,7 @@ export class Composer {
   #outbox
   #form
   /** The JSON of the message from which the form has its values. */ #source = ''
-  /** The message as the user has typed it last, which is taken as it is. @type {Message | null} */ #typed = null
+  /** True once the user has typed in the routing key, which may then be empty. */ #hasOwnKey = false
 
   /** @param {import('./stage.js').Stage} stage */
   constructor(stage) {
@@ -44,14 +44,8 @@ export class Composer {
     const { composer, samples } = this.#saved
     const fitted = fields.fitted(offered, composer)
     if (!fitted) return null
-    // A key that the user has emptied stays empty.
-    const isAsTyped =
-      composer &&
-      composer === this.#typed &&
-      'key' in fitted &&
-      'key' in composer &&
-      fitted.exchange === composer.exchange
-    const message = isAsTyped ? { ...fitted, key: composer.key } : fitted
+    const isAsTyped = this.#hasOwnKey && composer && 'key' in composer && 'key' in fitted
+    const message = isAsTyped && fitted.exchange === composer.exchange ? { ...fitted, key: composer.key } : fitted
     const sample = composer?.text ? null : samples.find((one) => fields.routeOf(one) === fields.routeOf(message))
     return { ...message, text: sample?.text || message.text }
   }
@@ -64,7 +58,7 @@ export class Composer {
 
   /** Drops what was typed and is not valid. */
   reset() {
-    ;[this.#source, this.#typed, this.#outbox.error] = ['', null, () => '']
+    ;[this.#source, this.#hasOwnKey, this.#outbox.error] = ['', false, () => '']
     this.#stage.requestUpdate()
   }
 
@@ -86,7 +80,8 @@ export class Composer {
     if (before.awaitsReply && !typed.awaitsReply && sender.awaitsReplies && !sender.unconfirmed) sender.end('crashed')
     if ('key' in typed && 'key' in before && typed.exchange !== before.exchange)
       return this.choose({ ...typed, key: '' })
-    formsOf(broker).set(vhost, { composer: (this.#typed = typed) })
+    this.#hasOwnKey ||= 'key' in typed && 'key' in before && typed.key !== before.key
+    formsOf(broker).set(vhost, { composer: typed })
     this.#source = JSON.stringify(this.message)
   }
 

@@ -41,10 +41,13 @@ export async function addConsumer(play, from = {}) {
           return keys.map((key) => bindingRule(scene)(key, values)).find(Boolean) ?? ''
         },
       },
-      fields(form) {
+      fields(form, name) {
         const isTemporary = form.values.queue === TEMPORARY
-        return html`${field(form, 'queue', { label: t('queues.queue'), type: 'select', options, hint: isTemporary ? t('build.temporaryHint') : '' })}
-        ${isTemporary ? bindingFields(form, scene, { isOptional: true, keyLabel: t('build.bindingKeys') }) : ''}`
+        return html`<div class="row">
+            ${name}${field(form, 'queue', { label: t('queues.queue'), type: 'select', options })}
+          </div>
+          ${isTemporary ? html`<p class="hint">${t('build.temporaryHint')}</p>` : ''}
+          ${isTemporary ? bindingFields(form, scene, { isOptional: true, keyLabel: t('build.bindingKeys') }) : ''}`
       },
       setupOf(values, base) {
         if (values.queue !== TEMPORARY) return { ...base, queue: values.queue, bindings: [] }

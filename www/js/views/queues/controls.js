@@ -4,7 +4,7 @@ import { t } from '../../i18n/index.js'
 import { navigate } from '../../kit/router.js'
 import { attempt } from '../../kit/toasts.js'
 import { server } from '../../queues/server.js'
-import { exchangeName } from '../picture/queues/cards.js'
+import { exchangeName, queueLabel } from '../picture/queues/names.js'
 import { addButton, clientParts, menu, readerButton } from './buttons.js'
 import { hrefOf, serverButton } from './common.js'
 import { addConsumer, changeConsumer } from './consumer-dialog.js'
@@ -89,7 +89,7 @@ export function partsOf(play, scene) {
       const consume = () => addConsumer(play, { queue: name })
       const isBindable = !exclusive || temporaryOwner(scene, name) !== undefined
       const binds = () => askBinding(play, { source: play.exchange, to: { kind: 'queue', name } })
-      return html`${menu(play, { kind: 'queue', name }, name, [
+      return html`${menu(play, { kind: 'queue', name }, queueLabel(scene, name), [
         !exclusive && ['consume', t('queues.add.consumer'), consume],
         isBindable && ['bind', `${t('queues.bind')}…`, binds],
         inspect('queue', name),

@@ -135,12 +135,13 @@ export async function bind(vhost, binding, { kind, name, owner }) {
 export function addQueue(vhost, scene, source) {
   const exchanges = () => [{ value: '', label: t('queues.none') }, ...exchangesOf(scene)]
   /** @param {Record<string, string>} values */
-  async function work({ name, type, deadLetters, ttl, length, source, key }) {
+  async function work({ name, type, deadLetters, ttl, length, isSingle, source, key }) {
     const given = {
       'x-queue-type': type,
       ...(deadLetters && { 'x-dead-letter-exchange': deadLetters }),
       ...(ttl && { 'x-message-ttl': Number(ttl) }),
       ...(length && { 'x-max-length': Number(length) }),
+      ...(isSingle && { 'x-single-active-consumer': true }),
     }
     await server.api('PUT', path`queues/${vhost}/${name}`, { durable: true, arguments: given })
     if (source) await bind(vhost, bindingOf(scene, source, key), { kind: 'queue', name })
@@ -149,7 +150,7 @@ export function addQueue(vhost, scene, source) {
   return openForm({
     title: () => t('queues.newQueue'),
     action: () => t('play.create'),
-    values: { name: '', source, key: '', type: 'classic', deadLetters: '', ttl: '', length: '' },
+    values: { name: '', source, key: '', type: 'classic', deadLetters: '', ttl: '', length: '', isSingle: '' },
     rules: { name: newName(scene.queues), key: bindingRule(scene), ttl: optionalNumber(0), length: optionalNumber(0) },
     fields: (form) =>
       html`${field(form, 'name', { label: t('queues.name') })} ${bindingFields(form, scene, { isOptional: true })}
@@ -160,6 +161,7 @@ export function addQueue(vhost, scene, source) {
             ${field(form, 'deadLetters', { label: t('queues.deadLetterExchange'), type: 'select', options: exchanges() })}
             ${field(form, 'ttl', { label: t('queues.ttl'), type: 'number', width: 10 })}
             ${field(form, 'length', { label: t('queues.maxLength'), type: 'number', width: 10 })}
+            ${field(form, 'isSingle', { label: t('build.singleActive'), type: 'checkbox' })}
           </div>
         </details>`,
     work,

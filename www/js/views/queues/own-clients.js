@@ -59,7 +59,7 @@ function drawnOf(consumer, scene, known, isElsewhere) {
 /** The consumer of a producer's replies. @param {Sender} sender @param {Drawn} known @returns {Drawn} */
 const callerOf = ({ name, log }, known) => ({
   ...known,
-  ...{ label: name || t('build.you'), isCaller: true, log, messages: [], done: log.slice(-DONE_SHOWN).reverse() },
+  ...{ label: name || t('build.caller'), isCaller: true, log, messages: [], done: log.slice(-DONE_SHOWN).reverse() },
 })
 
 /** An empty place for a temporary queue, with the bindings that it will have again. @param {Scene} scene @param {Consumer} consumer @returns {Scene} */

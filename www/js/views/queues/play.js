@@ -33,7 +33,7 @@ export class QueuePlay extends Stage {
   }
 
   get mayBuildFirstSetup() {
-    return !dropped.file && [undefined, '', '/', 'play', 'cafe'].includes(this.param)
+    return !dropped.file
   }
 
   /** The exchange to which the form sends. */
@@ -96,7 +96,7 @@ export class QueuePlay extends Stage {
     const chooseFile = () => /** @type {HTMLElement | null} */ (this.querySelector('[name=definitions]'))?.click()
     return html`<div class="queue-vhost">
       <label
-        >${t('queues.vhost')}
+        ><span>${t('queues.vhost')}</span>
         <select name="vhost" @change=${(/** @type {Entered} */ { target }) => this.#show(target.value)}>
           ${vhosts.map((name) => html`<option value=${name} .selected=${live(name === vhost)}>${name}</option>`)}
         </select></label

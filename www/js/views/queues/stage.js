@@ -13,6 +13,7 @@ import { formsOf } from '../../queues/forms.js'
 import { Poll } from '../../queues/poll.js'
 import { server } from '../../queues/server.js'
 import { traffic } from '../../queues/traffic.js'
+import { openMessage } from '../messages/open.js'
 import { EMPTY_SCENE } from '../picture/queues/picture.js'
 import { nextAckButton } from './buttons.js'
 import { withoutValue } from './common.js'
@@ -27,7 +28,8 @@ await addTexts('queues-sentences')
 
 /**
  * @typedef {import('../picture/queues/types.js').Scene} Scene
- * @typedef {import('../picture/queues/types.js').Selection | { kind: 'server' }} Selection
+ * @typedef {import('../picture/queues/types.js').Selection | { kind: 'server' } | { kind: 'own', name: string }} Selection
+ *   `own` is a client of the page, whose id changes with each connection
  * @typedef {import('../picture/queues/types.js').TraceEvent} TraceEvent
  * @typedef {import('./message-fields.js').MessageFields<import('../../queues/types.js').Message>} Fields
  */
@@ -65,6 +67,7 @@ export class Stage extends View {
     })
     this.addEventListener('keydown', ({ key }) => key === 'Escape' && this.#closeMenu())
     this.addEventListener('preset', (event) => this.showPreset(/** @type {CustomEvent} */ (event).detail))
+    this.addEventListener('open-message', (event) => openMessage(/** @type {CustomEvent} */ (event).detail))
     listenForDrags(this)
   }
 
@@ -91,7 +94,9 @@ export class Stage extends View {
 
   async load() {
     await (this.#begun ??= attempt(t('queues.opening'), () => begin(this.broker, this.mayBuildFirstSetup)))
+    const { vhost } = this
     const loaded = await this.fetch()
+    if (vhost !== this.vhost) return loaded
     const label = this.sender.connection?.label
     const own = loaded.scene.connections.findLast((one) => one.label === label)
     // An answer may be older than the connection.
@@ -191,6 +196,16 @@ export class Stage extends View {
       ...own,
       ...others.slice(-OTHERS_MAX).map(({ id, name, label }) => ({ connection: id, label: label || name })),
     ]
+    /** @type {Map<string, Selection>} */
+    const cards = new Map()
+    for (const { label, id, isCaller } of scene.consumers)
+      if (label && !isCaller) cards.set(label, { kind: 'consumer', id })
+    for (const { label, connection: id } of own) cards.set(label, { kind: 'producer', id })
+    /** @type {(picked: Selection) => Selection | undefined} */
+    const ownOf = (picked) => {
+      const [name] = [...cards].find(([, card]) => JSON.stringify(card) === JSON.stringify(picked)) ?? []
+      return name ? { kind: 'own', name } : undefined
+    }
     return html`${heading}${this.#elsewhere()}
       <tabmq-queue-picture
         .narrowPx=${NARROW_PX}
@@ -198,10 +213,11 @@ export class Stage extends View {
         .scene=${scene}
         .producers=${producers}
         .parts=${parts}
-        .selection=${selection?.kind === 'server' ? null : selection}
-        @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.pick(detail)}
+        .selection=${selection?.kind === 'own' ? cards.get(selection.name) : selection?.kind === 'server' ? null : selection}
+        @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.pick(ownOf(detail) ?? detail)}
       ></tabmq-queue-picture>
-      <p class="play-sentence" role="status" data-sentence>${this.sentence.view() ?? hint}</p>`
+      <p class="play-sentence" role="status" data-sentence>${this.sentence.view() ?? hint}</p>
+      <div class="play-more"><tabmq-presets broker=${this.broker}></tabmq-presets></div>`
   }
 
   #elsewhere() {

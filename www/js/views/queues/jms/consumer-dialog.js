@@ -28,10 +28,12 @@ export async function addConsumer(play, chosen) {
         from: (text) => (parseStompName(text).kind === 'queue' ? whyFull(scene, parseStompName(text).name) : ''),
         selector: atMost(LIMITS.textBytes),
       },
-      fields: (form) =>
-        html`${field(form, 'from', { label: t('activemq.destination'), type: 'select', options })}
-        ${parseStompName(form.values.from).kind === 'topic' ? field(form, 'durable', { label: t('activemq.durable'), type: 'checkbox' }) : ''}
-        ${selectorField(form, t('activemq.selectorHint'))}`,
+      fields: (form, name) =>
+        html`<div class="row">
+            ${name}${field(form, 'from', { label: t('activemq.destination'), type: 'select', options })}
+          </div>
+          ${parseStompName(form.values.from).kind === 'topic' ? field(form, 'durable', { label: t('activemq.durable'), type: 'checkbox' }) : ''}
+          ${selectorField(form, t('activemq.selectorHint'))}`,
       setupOf(values, base) {
         const from = parseStompName(values.from)
         const durable = from.kind === 'topic' && values.durable ? { clientId: base.name, name: base.name } : null

@@ -8,6 +8,7 @@ import { path, server } from '../../../queues/server.js'
 import { LIMITS, PARTS, byteLength } from '../../../queues/setup-check.js'
 import { subscriberOf } from '../../../queues/setup.js'
 import { DEAD_LETTER_QUEUE, queueName } from '../../picture/queues/jms.js'
+import { queueLabel } from '../../picture/queues/names.js'
 import { addButton, clientParts, menu, readerButton, say } from '../buttons.js'
 import { serverButton } from '../common.js'
 import { purge } from '../dialogs.js'
@@ -77,7 +78,7 @@ export function partsOf(play, scene) {
     queue(queue) {
       const { name, type, subscription, exclusive } = queue
       const canResume = subscriberOf(queue, '') !== null && !scene.consumers.some((one) => one.queue === name)
-      return html`${menu(play, { kind: 'queue', name }, queueName(queue), [
+      return html`${menu(play, { kind: 'queue', name }, queueLabel(scene, name), [
         name === DEAD_LETTER_QUEUE && ['retry', t('queues.retry'), () => retry(name)],
         ...(subscription ? [] : uses({ kind: 'queue', name })),
         canResume && ['resume', t('activemq.resume'), () => resume(play, queue)],
