@@ -129,6 +129,7 @@ const OTHER_WORDS = {
     [/^Crash\b|\bShut down\b|\bKill silently\b/, 'Kill, Stop, Freeze'],
     [/\bStory\b|^What happened$/, 'Timeline'],
     [/\bP(\d|\{)|#\{partition\}/, 'partition 0'],
+    [/\bhow often\b|\btoo often\b/i, 'how many times, too many times'],
     [/^(Keep|Settle)$|\b(in|to|under) (Keep|Watch)\b|\bGet stuck\b|^The way of\b/, 'Share, Charts, or a plain verb'],
   ],
   ko: [
@@ -139,6 +140,22 @@ const OTHER_WORDS = {
       'the form after a consonant first',
     ],
     [/복제본/, '레플리카'],
+    [/놀이터/, '플레이그라운드'],
+    [/생산자|발행자|퍼블리셔/, '프로듀서'],
+    [/소비자/, '컨슈머'],
+    [/교환기/, '익스체인지'],
+    [/커넥션/, '연결'],
+    [/(persistent|퍼시스턴트) 메시지/, '영속 메시지'],
+    [/낱말/, '단어'],
+    [/\back [하해했할한함]/, 'ack하다, without a space'],
+    [/\back 전(?![가-힣])/, 'ack 대기'],
+    [/우선 리더/, '선호 리더'],
+    [/격리(?! 수준)/, '펜싱'],
+    [/리밸런싱/, '리밸런스'],
+    [/사건/, '이벤트'],
+    [/선거/, '선출'],
+    [/메시지 수명/, 'TTL'],
+    [/(트랜잭션|브로커|클라이언트|프로듀서의?) id\b/, 'ID'],
     [/\bP(\d|\{)|#\{partition\}/, '파티션 0'],
     [/(컨슈머|그룹) 지연/, '랙'],
     [/크래시|셧다운|조용히 (강제 )?종료/, '강제 종료, 중지, 응답 멈춤'],
@@ -147,7 +164,13 @@ const OTHER_WORDS = {
   ],
 }
 /** The lessons' shop sends tickets, so that "order" has one meaning. @type {Record<string, [RegExp, string][]>} */
-const OTHER_WORDS_IN_LESSONS = { en: [[/\borders\b/i, 'tickets']], ko: [[/주문/, '티켓']] }
+const OTHER_WORDS_IN_LESSONS = {
+  en: [
+    [/\borders\b/i, 'tickets'],
+    [/(?<!\b(falls?|falling|fell|fallen) )\bbehind\b/, 'after'],
+  ],
+  ko: [[/주문/, '티켓']],
+}
 
 /** The texts in a value, with their paths. @param {unknown} value @param {string} path @returns {string[][]} */
 const leaves = (value, path) =>
@@ -179,4 +202,26 @@ test('catalogues, glossary and lessons use one word for one thing', async () => 
     )
   }
   assert.deepEqual(faults, [])
+})
+
+const COUNTED = `batches bindings brokers bytes characters clients columns connections consumers days deliveries
+  destinations elections entries events exchanges fields files groups headers keys lessons letters lines members
+  messages offsets partitions producers properties queues records replicas requests rows seconds steps subscriptions
+  times topics transactions voters workers`.split(/\s+/)
+const ADJECTIVES = 'more|other|earlier|older|newer|new|ready|unacked|acknowledged|stored|voting|dead|temporary'
+/** A number before a plural. Names are left out, and so are limits, since none is 1. */
+const BEFORE_PLURAL = new RegExp(
+  `(?<!(?:at most|more than|up to) )\\{(?!(?:max|broker|name)\\})(\\w+)\\} (?:(?:${ADJECTIVES}) )*(?:${COUNTED.join('|')})\\b`,
+  'gi',
+)
+
+test('no English text can say “1 topics”', () => {
+  const faults = Object.entries(en).flatMap(([key, entry]) =>
+    Object.entries(typeof entry === 'string' ? { one: entry } : entry).flatMap(([form, text]) =>
+      [...text.matchAll(BEFORE_PLURAL)]
+        .filter(([, name]) => !(name === 'count' && form === 'other' && entry.one))
+        .map(([words]) => `${key}: ${words}`),
+    ),
+  )
+  assert.deepEqual(faults, [], 'add a form `one`, or write {topics:topic|topics}')
 })
