@@ -133,14 +133,15 @@ fn the_comparison_finds_the_same_with_each_seed() {
         json["seed"] = seed.into();
         let outcomes = Lesson::read(&json.to_string()).unwrap().play().unwrap();
         let found = Vec::from_iter(outcomes.iter().map(|outcome| outcome.findings.concat()));
-        assert_eq!(found, [[0, 0, 0, 0], [1, 1, 1, 1], [0, 1, 1, 1]], "seed {seed}");
-        assert_eq!(outcomes[0].figures["processedAgain"].numbers, [[1, 1], [3, 3]]);
+        assert_eq!(found, [[0, 0, 0, 0], [2, 1, 1, 1], [1, 1, 1, 1]], "seed {seed}");
+        assert_eq!(outcomes[0].figures["processedAgain"].numbers, [[3, 3]]);
+        assert_eq!(outcomes[1].figures["finishedAgain"].numbers, [[2, 2]]);
+        assert_eq!(outcomes[2].figures["finishedAgain"].numbers, [[3, 3]]);
         for outcome in &outcomes[1..] {
-            assert_eq!(outcome.figures["finishedAgain"].numbers, [[3, 3]]);
             assert_eq!(outcome.figures["finished:mailer"].numbers, [[1, 1], [3, 4]], "Ann's tickets");
         }
         let versions = Vec::from_iter(outcomes.iter().map(|outcome| &outcome.script["version"]));
-        assert_eq!(versions, [1, 2, 3]);
+        assert_eq!(versions, [1, 4, 3]);
     }
 }
 
@@ -162,6 +163,13 @@ fn a_file_with_jms_needs_its_version_and_a_wrong_comparison_says_where() {
         ),
         ("retry", "/figures/0", json!("keyOvertaken"), "figures[0]: is about JMS"),
         ("which-one", "/version", json!(3), "version: must be 4 in a lesson with a `comparison`"),
+        ("which-one", "/version", json!(4), "version: must be 5 in a lesson with `advice` or `settings`"),
+        (
+            "which-one",
+            "/comparison/1/settings",
+            json!([]),
+            "comparison[1].settings: needs one text for each run",
+        ),
         ("which-one", "/comparison/1/findings", json!([]), "comparison[1].findings: must be 1 to 6 objects"),
         (
             "which-one",

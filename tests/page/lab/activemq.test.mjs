@@ -4,7 +4,18 @@ import { readFile } from 'node:fs/promises'
 import { MOTION, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
-import { CATALOGUES, overflows, reaches, saved, scrub, seesFlight, visit, wording } from './tools.mjs'
+import {
+  CATALOGUES,
+  fromMenu,
+  openStatement,
+  overflows,
+  reaches,
+  saved,
+  scrub,
+  seesFlight,
+  visit,
+  wording,
+} from './tools.mjs'
 
 const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
 const endOf = ({ steps }, step = steps.length) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
@@ -23,28 +34,26 @@ testMore('the last lesson compares the three systems by what happened', async (t
     await shows(page, step)
   }
   await says(page, '.lesson-prediction.good', wording('en', 'lessons.right'))
-  await says(
-    page,
-    '.lesson-text',
-    /tabmq’s implementations of the three behaviours, and no measure of the real products’ speed/,
-  )
+  await says(page, '.lesson-text', /^Result .*none of them wins.*say nothing about speed/)
+  assert.equal(await page.locator('.lesson-comparison [aria-current]').count(), 0)
   const rows = await page.locator('.lesson-comparison tr').allInnerTexts()
   const expected = [
     /Kafka.*RabbitMQ.*ActiveMQ/s,
-    /^Order\s+Kept .*#3, #5 came after.*Kept /s,
-    /^Redelivery\s+#1, #3 printed twice.*\s#3 printed twice.*\s#3 printed twice/s,
-    /^Replay.*all 6.*0 of 6.*0 of 6/s,
-    /^Routing.*all 6.*only Ann’s 3.*only Ann’s 3/s,
-    /^At the end.*log keeps 6.*keep 0.*keep 0/s,
+    /^Order.*Setting: keys.*All tickets.*Setting: single active consumer.*Setting: message groups/s,
+    /^A printer dies.*#3\s+Setting: a commit.*#2\s+Setting: an ack.*#3\s+Setting: an ack/s,
+    /^A late reader.*6 of 6.*7 days.*0 of 6.*classic queue.*0 of 6.*subscription/s,
+    /^Filtering.*all 6.*must filter.*only Ann’s 3.*binding.*only Ann’s 3.*selector/s,
   ]
   expected.forEach((row, index) => assert.match(rows[index], row))
   assert.deepEqual(await violations(page), [])
 
-  await page.selectOption('[name=speed]', 'Infinity')
+  await says(page, '.lesson-advice', /When to choose Kafka.*When to choose RabbitMQ.*When to choose ActiveMQ/)
+
   await page.click('[data-watch="2"]')
-  await says(page, '.qp.jms .qp-consumer.crashed', /printer1.*#3 ann.*#1 ann/)
+  await page.selectOption('[name=speed]', 'Infinity')
+  await says(page, '.qp.jms .qp-consumer.crashed', /printer1.*#1 ann.*#3 ann/)
   await says(page, '.qp-owned', /ann, ben/)
-  await says(page, '.qp-consumer.running:has(.qp-owned)', /#4 ann.*#2 ben/)
+  await says(page, '.qp-consumer.running:has(.qp-owned)', /#2 ben.*#4 ann/)
   const isCut = (lists) => lists.some((list) => list.scrollHeight > list.clientHeight + 1)
   assert.equal(await page.$$eval('.qp-consumer .pic-received', isCut), false)
   await page.setViewportSize({ width: 360, height: 740 })
@@ -58,11 +67,11 @@ testMore('a learner takes the lessons about subscriptions, selectors and groups'
     visit(page, `#/lessons/${id}?step=${step}&run=${run}&t=${endOf(await lessonOf(id), step)}`)
 
   await t.test('a topic gives each printer all tickets, and a term explains itself', async () => {
-    await page.click('[data-statement=destinations] h3 a')
+    await openStatement(page, 'destinations')
     await page.focus('.lesson-text [data-term=jmsTopic]')
     assert.ok((await page.innerText('.tip')).includes(CATALOGUES.ko.glossary.jmsTopic.text))
     await page.keyboard.press('Escape')
-    await page.selectOption('[name=setting]', '1')
+    await fromMenu(page, '[data-setting="1"]')
     await shows(page, 0, 1)
     await page.click('[data-do=next]')
     await seesFlight(page)
@@ -75,7 +84,7 @@ testMore('a learner takes the lessons about subscriptions, selectors and groups'
     await showAtEnd('durable-subscriber', 1, 0)
     await says(page, '[data-gone=unwanted]', /#3 #4 #5/)
     await page.waitForSelector('.qp-ended')
-    await page.click('[data-panel=story]')
+    await fromMenu(page, '[data-panel=story]')
     await says(page, '[data-list=story]', words('labQueues.step.unwanted', 'labQueues.step.copied'))
     await showAtEnd('durable-subscriber', 1, 1)
     await page.waitForSelector('.qp-offline')
@@ -88,12 +97,12 @@ testMore('a learner takes the lessons about subscriptions, selectors and groups'
   await t.test('what a selector passes over waits in the queue', async () => {
     await showAtEnd('selectors', 1, 0)
     await says(page, '.qp-ready', /#1 price=40.*#3 price=60/)
-    await says(page, '.qp-consumer', /price > 100.*#4 price=200.*#2 price=150/)
+    await says(page, '.qp-consumer', /price > 100.*#2 price=150.*#4 price=200/)
   })
 
   await t.test('groups stand beside partitions', async () => {
     await showAtEnd('message-groups', 2, 0)
-    await says(page, '.lab-twins .qp-consumers', /fast2.*ann.*#4.*#3.*#1.*slow2.*ben.*#6.*#5.*#2/)
+    await says(page, '.lab-twins .qp-consumers', /fast2.*ann.*#1.*#3.*#4.*slow2.*ben.*#2.*#5.*#6/)
     const [log, queue] = await Promise.all(['tabmq-picture', '.qp'].map((part) => page.locator(part).boundingBox()))
     assert.ok(log && queue && log.x + log.width <= queue.x && queue.y + queue.height <= 720)
   })
@@ -130,7 +139,7 @@ testMore('senders and receivers in free play and in the editor', async (t) => {
     await page.fill('dialog [name=grouped]', 'false')
     await page.keyboard.press('Enter')
     const { version, comparison } = JSON.parse(await readFile(await saved(page, '[data-do=save]'), 'utf8'))
-    assert.deepEqual([version, comparison.length], [4, 4])
+    assert.deepEqual([version, comparison.length], [5, 4])
     await page.reload()
     await page.click('[data-do=try]')
     for (const step of [0, 1, 2]) {

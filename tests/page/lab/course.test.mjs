@@ -9,12 +9,12 @@ import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { withSources } from '../../support/bundle.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
-import { now, overflows, reaches, visit, withFewFrames, wording } from './tools.mjs'
+import { fromMenu, now, overflows, reaches, visit, withFewFrames, wording } from './tools.mjs'
 
-/** The statements that a released page has under `#/note/`, in its order. */
+/** The statements about Kafka that a released page has under `#/note/`, in its order. */
 const RELEASED = [
   ...['decoupled', 'shared', 'again', 'offsets', 'immutable', 'retention', 'keys', 'keyless', 'order', 'batches'],
-  ...['replicas', 'acks', 'election', 'quorum', 'bootstrap', 'growth', 'others', 'never'],
+  ...['replicas', 'acks', 'election', 'quorum', 'bootstrap', 'growth'],
 ]
 const STATEMENTS = Object.values(CHAPTERS).flatMap((statements) => Object.entries(statements))
 const WORDS_PER_MINUTE = 200
@@ -41,13 +41,14 @@ async function open(t, hash, { lang = 'en', options = {} } = {}) {
 
 testMore('each statement opens its lesson and has its released address, and no cluster starts', async (t) => {
   const page = await open(t, '#/learn')
-  await page.waitForSelector('.statement')
+  await page.waitForSelector('.course-chapter')
   const listed = (selector, name) =>
     page.$$eval(selector, (all, name) => all.map((one) => one.getAttribute(name)), name)
   assert.deepEqual(await listed('.statement:not([data-statement=disk])', 'data-statement'), [
     ...RELEASED,
     ...Object.keys(CHAPTERS.rabbitmq),
     ...Object.keys(CHAPTERS.activemq),
+    ...['others', 'never', 'whichOne'],
   ])
   assert.deepEqual(
     await listed('.statement .course-link', 'href'),
@@ -76,7 +77,7 @@ testMore('each statement opens its lesson and has its released address, and no c
   assert.equal(await page.getAttribute('body', 'data-ready'), null)
 })
 
-testMore('the short path takes at most 45 clicks and 15 minutes, with text and picture in sight', async (t) => {
+testMore('the short path takes at most 45 clicks and 15 minutes, with text, picture and button in sight', async (t) => {
   const page = await open(t, '#/learn')
   let [clicks, words, playedMs] = [0, 0, 0]
   const click = (selector) => page.click(selector).then(() => clicks++)
@@ -88,8 +89,11 @@ testMore('the short path takes at most 45 clicks and 15 minutes, with text and p
     for (let step = 0; step <= steps.length; step++) {
       await shows(page, step)
       await read('.lesson-text')
-      for (const part of ['.lesson-text', 'tabmq-picture'])
-        assert.ok(await isInSight(page, part), `${id} ${step} ${part}`)
+      if (step === 0) await read('.lesson-question')
+      if (!steps[step]) await read('.lesson-results')
+      const figure = !steps[step] && id === 'which-one' ? '.lesson-results' : 'tabmq-bench'
+      for (const part of ['.lesson-text', figure, '[data-do=next]'])
+        await becomes(async () => `${id} ${step} ${part} ${await isInSight(page, part)}`, `${id} ${step} ${part} true`)
       assert.equal(await page.locator('[data-list=story], .ledger, .diagram').first().isVisible(), false, id)
       if (step === 0) {
         assert.ok((await page.innerText('legend')).includes(runs[0].label.en), id)
@@ -113,10 +117,14 @@ for (const lang of ['en', 'ko']) {
       await opens(page, id, lang)
       for (const step of steps.keys()) {
         await shows(page, step)
-        assert.doesNotMatch(await page.innerText('.lesson-text'), /[{}]|\[\[/, id)
+        assert.doesNotMatch(
+          (await page.locator('.lesson-text, .lesson-question').allInnerTexts()).join(),
+          /[{}]|\[\[/,
+          id,
+        )
         await page.keyboard.press('ArrowRight')
       }
-      await says(page, '.lesson-settings, .lesson-comparison', /^[^{}]+$/)
+      await says(page, '.lesson-results', /^[^{}]+$/)
       assert.deepEqual(
         await page.locator('[id^=setting-]').allTextContents(),
         runs.map(({ label }) => label[lang]),
@@ -148,11 +156,11 @@ testMore('a teacher', async (t) => {
   const endOf = (step) => lesson.steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
 
   await t.test('chooses a setting, and its link opens the same step in a new profile', async (t) => {
-    await page.selectOption('[name=setting]', '1')
+    await fromMenu(page, '[data-setting="1"]')
     await shows(page, 2, 1)
     await reaches(page, endOf(2))
     const asked = page.waitForRequest((request) => withSources([request.url()]).some((path) => path.includes('/uqr/')))
-    await page.click('[data-do=link]')
+    await fromMenu(page, '[data-do=link]')
     await asked
     await says(page, 'dialog [role=status]', wording('ko', 'present.clipboard.copied'))
     const link = await page.evaluate(() => navigator.clipboard.readText())
@@ -188,13 +196,13 @@ testMore('a teacher', async (t) => {
       const usual = await size()
       if (isRefused)
         await page.evaluate(() => void (Element.prototype.requestFullscreen = () => Promise.reject(new TypeError())))
-      await page.click('[data-do=present]')
+      await fromMenu(page, '[data-do=present]')
       await becomes(() => page.evaluate(() => Boolean(document.fullscreenElement)), !isRefused)
       assert.equal(await page.isVisible('[data-entry=learn]'), false)
       assert.ok((await size()) > usual)
       await page.click('[data-do=next]')
       await page.waitForSelector('.lesson:not(:has(.lesson-verdict))')
-      await page.click('[data-do=link]')
+      await fromMenu(page, '[data-do=link]')
       await page.keyboard.press('Escape')
       await page.waitForSelector('dialog', { state: 'detached' })
       assert.ok(await isPresenting(page))
@@ -205,7 +213,7 @@ testMore('a teacher', async (t) => {
   }
 
   await t.test('gets the navigation back on leaving the lesson', async () => {
-    await page.click('[data-do=present]')
+    await fromMenu(page, '[data-do=present]')
     await visit(page, '#/learn')
     await becomes(() => isPresenting(page), false)
   })
@@ -213,7 +221,7 @@ testMore('a teacher', async (t) => {
   await t.test('is told when the clipboard refuses, and when a link is too long for a QR code', async () => {
     await visit(page, `#/lessons/own?lesson=${pack(JSON.stringify(lesson))}`)
     await page.evaluate(() => void (navigator.clipboard.writeText = () => Promise.reject(new TypeError())))
-    await page.click('[data-do=link]')
+    await fromMenu(page, '[data-do=link]')
     await says(page, 'dialog', wording('ko', 'present.clipboard.refused', 'present.tooLong'))
     assert.match(await page.inputValue('[name=link]'), /own\?step=0&lesson=/)
   })

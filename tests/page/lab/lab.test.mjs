@@ -71,7 +71,7 @@ for (const lang of ['en', 'ko']) {
       await page.click('.leader [data-record="4"]')
       await says(
         page,
-        '[data-list=trace]',
+        'dialog [data-history]',
         words(
           'lab.fact.sent',
           'lab.fact.appended',
@@ -81,6 +81,7 @@ for (const lang of ['en', 'ko']) {
           'lab.fact.groupCommit',
         ),
       )
+      await page.keyboard.press('Escape')
       await page.click('[data-panel=messages]')
       await page.waitForSelector('.diagram-arrow.lost')
       assert.deepEqual(await violations(page), [])
@@ -141,7 +142,7 @@ for (const lang of ['en', 'ko']) {
       await page.setInputFiles('[name=run]', {
         name: 'run.json',
         mimeType: 'text/plain',
-        buffer: Buffer.from('{"version": 4}'),
+        buffer: Buffer.from('{"version": 5}'),
       })
       await says(page, '.lab-error', /a later tabmq/)
       assert.equal(await digest(page), before)

@@ -10,7 +10,17 @@ import * as ofQueues from '../../../www/js/lab/queues/commands.js'
 import { defer } from '../../support/defer.mjs'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
-import { CATALOGUES, nativeDigests, overflows, saved, visit, withFewFrames, wording } from './tools.mjs'
+import {
+  CATALOGUES,
+  fromMenu,
+  nativeDigests,
+  openStatement,
+  overflows,
+  saved,
+  visit,
+  withFewFrames,
+  wording,
+} from './tools.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
@@ -90,7 +100,7 @@ for (const lang of ['en', 'ko']) {
     const lesson = await lessonOf('acks-1')
 
     await t.test('a statement leads to a lesson, and a term explains itself', async () => {
-      await page.click('[data-statement=acks] h3 a')
+      await openStatement(page, 'acks')
       await page.focus('.lesson-text [data-term=leader]')
       assert.ok((await page.innerText('.tip')).includes({ en, ko }[lang].leader.text))
       await page.keyboard.press('Tab')
@@ -109,19 +119,20 @@ for (const lang of ['en', 'ko']) {
       }
       await says(page, '.lesson-prediction.warn', words('lessons.wrong'))
       await says(page, '.lesson-verdict', /#5.*#7/)
-      await page.click('.lesson-text summary')
-      await says(page, '.lesson-text tr:last-child', /3 ?0$/)
+      await page.click('.lesson-results summary')
+      await says(page, '.lesson-results tr:last-child', /3 ?0$/)
       assert.deepEqual(await violations(page), [])
       await picture(page, `lesson-${lang}.png`)
     })
 
     await t.test('free play keeps the state, and a reload the progress', async () => {
       const digest = await page.getAttribute('[data-digest]', 'data-digest')
-      await page.click('[data-do=free]')
+      await fromMenu(page, '[data-do=free]')
       await page.waitForSelector(`tabmq-lab [data-digest="${digest}"]`)
       await visit(page, '#/lessons')
       await page.reload()
       await page.waitForSelector('.statement .done[href="#/lessons/acks-1"]')
+      await says(page, '[data-chapter=servers] summary', words('learn.chapter.progress'))
       assert.deepEqual(await violations(page), [])
     })
 
@@ -167,7 +178,7 @@ for (const lang of ['en', 'ko']) {
       )
       const late = await asked
       await visit(page, '#/lessons')
-      await page.waitForSelector('.statement')
+      await page.waitForSelector('.course-chapter')
       await visit(page, '#/lessons/acks-1?step=2')
       await shows(page, 2)
       await late.continue()
@@ -178,7 +189,7 @@ for (const lang of ['en', 'ko']) {
     await t.test('a wrong link says where and what, and shows no lesson', async () => {
       const own = (change) => `#/lessons/own?lesson=${pack(JSON.stringify({ ...lesson, ...change }))}`
       for (const [hash, said] of /** @type {[string, RegExp][]} */ ([
-        [own({ version: 5, news: 1 }), /version: a later tabmq/],
+        [own({ version: 6, news: 1 }), /version: a later tabmq/],
         [own({ figures: ['luck'] }), /figures\[0\]: there is no figure `luck`/],
         [own({}).slice(0, 500), words('lab.link.damaged')],
         ['#/lessons/acks-2', words('lessons.unknown')],

@@ -5,7 +5,18 @@ import { MOTION, fromRoot, openChromium, startSite } from '../../support/browser
 import { withSources } from '../../support/bundle.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
-import { CATALOGUES, overflows, reaches, saved, scrub, seesFlight, visit, wording } from './tools.mjs'
+import {
+  CATALOGUES,
+  fromMenu,
+  openStatement,
+  overflows,
+  reaches,
+  saved,
+  scrub,
+  seesFlight,
+  visit,
+  wording,
+} from './tools.mjs'
 
 const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
 const endOf = ({ steps }, step = steps.length) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
@@ -32,7 +43,7 @@ testMore('a learner takes the lesson about a worker that dies', async (t) => {
 
   await t.test('predicts, sees the ticket go back, and gets the verdict', async () => {
     await page.click('.lesson-all')
-    await page.click('[data-statement=deliveries] h3 a')
+    await openStatement(page, 'deliveries')
     await seesFlight(page)
     await page.focus('.lesson-text [data-term=queueAck]')
     assert.ok((await page.innerText('.tip')).includes(CATALOGUES.ko.glossary.queueAck.text))
@@ -41,7 +52,7 @@ testMore('a learner takes the lesson about a worker that dies', async (t) => {
     await page.selectOption('[name=speed]', 'Infinity')
     await page.click('[data-do=next]')
     await reaches(page, endOf(lesson, 1))
-    await says(page, '.qp-consumer.crashed', /printer1.*#2.*#1/)
+    await says(page, '.qp-consumer.crashed', /printer1.*#1.*#2/)
     await says(page, '.qp-ready', /↻ #3.*#4.*#5/)
     await page.click('[data-do=next]')
     await shows(page, 2)
@@ -52,7 +63,7 @@ testMore('a learner takes the lesson about a worker that dies', async (t) => {
   })
 
   await t.test('changes the setting, asks why tickets are lost, and goes back to before that', async () => {
-    await page.selectOption('[name=setting]', '1')
+    await fromMenu(page, '[data-setting="1"]')
     await says(page, '[data-gone=vanished]', /#3 #4 #5/)
     await page.click('.clock-scrubber .queue')
     await says(page, '.bench-details h2', words('labQueues.step.vanished'))

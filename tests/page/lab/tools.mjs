@@ -67,3 +67,15 @@ export async function saved(page, button) {
 
 /** @param {Page} page */
 export const overflows = (page) => page.evaluate(() => document.documentElement.scrollWidth > innerWidth)
+
+/** Chooses an entry of a lesson's menu. @param {Page} page @param {string} entry */
+export async function fromMenu(page, entry) {
+  await page.click('[data-do=menu]')
+  await page.click(`#lesson-menu ${entry}`)
+}
+
+/** Opens the lesson of a statement in the table of contents. @param {Page} page @param {string} statement */
+export async function openStatement(page, statement) {
+  await page.click(`.course-chapter:has([data-statement=${statement}]) > summary`)
+  await page.click(`[data-statement=${statement}] h3 a`)
+}

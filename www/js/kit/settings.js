@@ -10,7 +10,7 @@ export const THEMES = ['auto', 'light', 'dark']
  * name, and under `<name>.<id>`. A missing version is 1.
  * @type {Record<string, number>}
  */
-export const VERSIONS = { all: 1, lesson: 1, draft: 4 }
+export const VERSIONS = { all: 1, lesson: 1, draft: 5 }
 
 /** What is not in localStorage, because it has refused or has a newer value. Lost on a reload. @type {Map<string, string>} */
 const refused = new Map()

@@ -33,7 +33,6 @@ export const CHAPTERS = {
     bootstrap: ['bootstrap'],
     growth: ['more-brokers', 'more-partitions'],
   },
-  choice: { others: ['poison'], never: ['no-queue'] },
   rabbitmq: {
     routing: ['direct-fanout', 'topic-exchange'],
     deliveries: ['worker-dies', 'prefetch'],
@@ -45,21 +44,17 @@ export const CHAPTERS = {
     destinations: ['queue-or-topic', 'durable-subscriber'],
     selectors: ['selectors'],
     messageGroups: ['message-groups'],
-    whichOne: ['which-one'],
   },
+  choice: { others: ['poison'], never: ['no-queue'], whichOne: ['which-one'] },
 }
 export const LESSONS = Object.values(CHAPTERS).flatMap((statements) => Object.values(statements).flat())
 
-/** From "why a queue" to an election, for a reader who knows nothing yet. */
+/** For a beginner: Kafka, RabbitMQ and ActiveMQ in turn, as far as their comparison needs them. */
 export const SHORT_PATH = [
-  'decoupling',
-  'idle-consumer',
-  'two-groups',
-  'keys',
-  'restart',
-  'commit-order',
-  'election',
-  'acks-1',
+  ...['decoupling', 'idle-consumer', 'two-groups', 'keys'],
+  ...['direct-fanout', 'worker-dies'],
+  ...['queue-or-topic', 'selectors'],
+  'which-one',
 ]
 
 /** The address of a lesson's beginning. @param {string} id @param {boolean} [isShort] true on the short path */

@@ -10,8 +10,10 @@ import { lang, number, t } from '../i18n/index.js'
 export const LESSON_VERSION = 2
 /** The version of a lesson with commands about queues, which earlier builds must refuse. */
 export const QUEUES_VERSION = 3
-/** The same for a lesson about JMS, or with a comparison. It is the newest. */
+/** The same for a lesson about JMS, or with a comparison. */
 export const JMS_VERSION = 4
+/** The same for a lesson with a single active consumer, a comparison's `settings`, or `advice`. */
+export const NEWEST_VERSION = 5
 /** @type {Layer[]} */
 export const LAYERS = ['offsets', 'keys', 'copies', 'replicas', 'watermark', 'commits', 'quorum', 'acks', 'segments']
 /** The engine sends one range more if there are further ones (lab/src/figures.rs). */
@@ -30,6 +32,15 @@ export const upgraded = (lesson) =>
 export const layersAt = (lesson, step) => [
   ...new Set([upgraded(lesson), ...lesson.steps.slice(0, step + 1)].flatMap(({ layers }) => layers ?? [])),
 ]
+
+/** The commands that only one of the brokers has. */
+const COMMANDS_OF = { Kafka: ['topic'], RabbitMQ: ['exchange', 'queue'], ActiveMQ: ['sender', 'receiver'] }
+
+/** The names of the brokers that lessons use. @param {Pick<Lesson, 'steps'>[]} lessons */
+export function brokersOf(...lessons) {
+  const used = lessons.flatMap(({ steps }) => steps.flatMap(({ commands = [] }) => commands.map((one) => one.do)))
+  return Object.entries(COMMANDS_OF).flatMap(([name, own]) => (own.some((one) => used.includes(one)) ? name : []))
+}
 
 /** @param {Lesson} lesson @param {number} run */
 export const questionOf = (lesson, run) =>

@@ -18,11 +18,19 @@ export interface Lesson {
   layers?: Layer[]
   steps: Step[]
   answers: { text: Text; check: string }[]
-  runs: { label: Text; answer: number; verdict: Text }[]
+  runs: { label: Text; answer: number; verdict: Text; advice?: Text }[]
   goals?: { text: Text; run?: number; step: number; check: string }[]
   figures?: string[]
-  /** The rows of a table with a column for each run. A cell has the finding whose check holds. */
-  comparison?: { label: Text; findings: { text: Text; check: string }[] }[]
+  /** The rows of a table with a column for each run. */
+  comparison?: Aspect[]
+}
+
+export interface Aspect {
+  label: Text
+  /** For each run: the setting behind its result. */
+  settings?: Text[]
+  /** A cell has the finding whose check holds. */
+  findings: { text: Text; check: string }[]
 }
 
 export interface Step {

@@ -1,12 +1,12 @@
 // The sizes that a script or a lesson may have. The engine checks their meaning, but the page draws and stores some before that.
 import { t } from '../i18n/index.js'
 import { Mistake } from './engine.js'
-import { JMS_VERSION } from './lesson-format.js'
+import { NEWEST_VERSION } from './lesson-format.js'
 
 /** The most bytes of a script or a lesson. */
 export const JSON_MAX = 4_000_000
 /** The newest one. */
-const SCRIPT_VERSION = 3
+const SCRIPT_VERSION = 4
 const DEPTH_MAX = 16
 /** Of a list or an object, unless `ENTRIES_MAX_OF` has its name. */
 const ENTRIES_MAX = 100
@@ -28,7 +28,7 @@ export function withinLimits(text) {
     return text
   }
   // The engine refuses a later version, whose limits are not known here.
-  if (json?.version > (json?.steps ? JMS_VERSION : SCRIPT_VERSION)) return text
+  if (json?.version > (json?.steps ? NEWEST_VERSION : SCRIPT_VERSION)) return text
   /** @type {Map<string, number>} */
   const totals = new Map()
   /** @type {(value: unknown, place: string, name: string, depth: number) => void} */

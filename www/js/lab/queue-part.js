@@ -1,5 +1,5 @@
 // The Lab's part about queues. It is loaded when a run, a lesson or a draft first has them.
-import { JMS_VERSION, QUEUES_VERSION } from './lesson-format.js'
+import { NEWEST_VERSION, QUEUES_VERSION } from './lesson-format.js'
 
 /** @typedef {typeof import('../views/lab/queues/index.js')} QueuePart */
 
@@ -29,5 +29,5 @@ export async function loadQueuePartFor(lesson) {
   } catch {
     // The engine says what is wrong.
   }
-  if ([QUEUES_VERSION, JMS_VERSION].includes(version)) await loadQueuePart()
+  if (version >= QUEUES_VERSION && version <= NEWEST_VERSION) await loadQueuePart()
 }

@@ -196,7 +196,7 @@ export class Session {
 
   /** @param {Selection | null} selection */
   select(selection) {
-    if (selection?.kind === 'fact' || selection?.kind === 'record') this.pause()
+    if (selection?.kind === 'fact') this.pause()
     return this.lookAt({ selection })
   }
 
@@ -272,7 +272,6 @@ export class Session {
       ...(['ledger', 'compare'].includes(panel) && { ledger: { ledger: {} } }),
       ...(panel === 'compare' && { logs: { logs: {} } }),
       ...(selection?.kind === 'fact' && { explanation: { explain: { fact: selection.id } } }),
-      ...(selection?.kind === 'record' && { trace: { trace: { record: selection.id } } }),
     }
   }
 

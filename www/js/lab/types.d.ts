@@ -174,6 +174,7 @@ export interface Trace {
     producer: string | null
     number: number
     key: string | null
+    content: 'plain' | 'poison' | 'tombstone'
     hash: number | null
     place: Place | null
     fate: Fate
@@ -201,7 +202,6 @@ export interface Sight {
   ledger?: Ledger
   logs?: Logged[]
   explanation?: Explanation | null
-  trace?: Trace
 }
 
 export type { Lesson, Outcome, Text } from './lesson-types.js'

@@ -3,62 +3,59 @@ export default {
   'learn.chapter.rabbitmq': 'RabbitMQ: exchanges and queues',
   'learn.routing.title': 'An exchange routes each message to queues',
   'learn.routing.text':
-    'A program sends a message with a routing key, and bindings say which queues get it. A direct exchange looks for the same key, a topic exchange for a pattern, and a fanout exchange gives every queue a copy.',
+    'A program sends each message with a routing key, and bindings decide which queues get it. A direct exchange matches the exact key, a topic exchange matches a pattern, and a fanout exchange gives a copy to every bound queue.',
   'learn.deliveries.title': 'A queue keeps a message until a worker acks it',
   'learn.deliveries.text':
-    'The queue pushes each message to one worker. If that worker dies first, another one gets the message. The prefetch limits how many messages a worker holds, so a slow one gets fewer.',
-  'learn.retries.title': 'A message that fails can wait, and come back',
+    'The queue pushes each message to one worker. If that worker dies before it acks, another one gets the message. The prefetch limits how many messages a worker can hold, so a slow worker gets fewer.',
+  'learn.retries.title': 'A failed message can wait and be tried again',
   'learn.retries.text':
-    'A rejected or expired message is a dead letter, and its queue can pass it to another exchange. With a second queue and a time to live, that is a retry after a pause.',
-  'learn.confirms.title': 'Only a confirm says that the server has a message',
+    'A rejected or expired message is called a dead letter, and its queue can pass it on to another exchange. Add a second queue with a time to live, and the message is retried after a pause.',
+  'learn.confirms.title': 'Only a confirm tells you that the server has a message',
   'learn.confirms.text':
-    'By default the server does not answer a publish. A program that must lose nothing asks for confirms, sends persistent messages, and repeats what was not confirmed.',
+    'By default, the server does not answer when you publish. A program that can’t afford to lose messages asks for confirms, makes its messages persistent, and sends the unconfirmed ones again.',
   'learn.logOrQueue.title': 'A log for events, a queue for tasks',
   'learn.logOrQueue.text':
-    'The same tickets go through Kafka and through RabbitMQ, side by side. The log keeps them in order, also for later readers. The queue shares them among any number of workers, and forgets them.',
+    'The same tickets go through Kafka and RabbitMQ side by side. The log keeps them in order, even for readers that come later. The queue shares them among any number of workers and then deletes them.',
   'learn.chapter.activemq': 'ActiveMQ: queues, topics and selectors',
   'learn.destinations.title': 'A queue shares messages, a topic copies them',
   'learn.destinations.text':
-    'A program sends straight to a queue or a topic. A queue keeps each message for one consumer. A topic copies it to whoever subscribes at that moment, and only a durable subscription collects messages while its program is away.',
-  'learn.selectors.title': 'A consumer can say which messages it wants',
+    'A program sends directly to a queue or a topic. A queue keeps each message for one consumer. A topic copies it to everyone who is subscribed at that moment. Only a durable subscription collects messages while its consumer is away.',
+  'learn.selectors.title': 'A consumer can choose which messages it gets',
   'learn.selectors.text':
-    'A selector is a condition on a message’s properties, and the server tests it. What does not match stays in a queue, but a topic does not keep it.',
+    'A selector is a condition on a message’s properties, which the server checks. A queue keeps the messages that do not match, but a topic does not.',
   'learn.messageGroups.title': 'A message group stays with one consumer',
   'learn.messageGroups.text':
-    'Several consumers of a queue finish in any order. Messages of one group all go to the same consumer, and so keep their order, as those with one key do in Kafka.',
-  'learn.whichOne.title': 'Kafka, RabbitMQ or ActiveMQ?',
-  'learn.whichOne.text':
-    'The same tickets and the same failure go through tabmq’s implementations of all three. A table compares order, redelivery, replay and routing by what happened.',
+    'When a queue has several consumers, messages can finish in any order. All messages of a group go to the same consumer, so they stay in order, just like records with the same key in Kafka.',
 }
 
 export const glossary = {
   destination: {
     name: 'Destination',
-    text: 'Where a program of ActiveMQ sends to, and receives from. It is a queue or a topic.',
+    text: 'The place that an ActiveMQ client sends to or receives from. It is either a queue or a topic.',
     lesson: 'queue-or-topic',
     forms: [],
   },
   jmsTopic: {
     name: 'Topic (ActiveMQ)',
-    text: 'Copies each message to the subscriptions that it has at that moment. Unlike a topic of Kafka, it stores nothing.',
+    text: 'A topic copies each message to the subscriptions that exist at that moment. Unlike a Kafka topic, it stores nothing.',
     lesson: 'queue-or-topic',
     forms: [],
   },
   subscription: {
     name: 'Subscription',
-    text: 'Holds a consumer’s copies of a topic’s messages. A plain one ends with the consumer’s connection.',
+    text: 'A subscription holds one consumer’s copies of a topic’s messages. Unless it is durable, it ends when the consumer disconnects.',
     lesson: 'queue-or-topic',
     forms: [],
   },
   durableSubscription: {
     name: 'Durable subscription',
-    text: 'A subscription that the server knows by a client id and a name. It collects messages while its consumer is away, until somebody deletes it.',
+    text: 'A subscription that the server remembers by a client ID and a name. It collects messages while its consumer is away, until someone deletes it.',
     lesson: 'durable-subscriber',
     forms: [],
   },
   property: {
     name: 'Property',
-    text: 'A named value that the sender puts beside a message’s body. In STOMP it is a header.',
+    text: 'A named value that the sender attaches to a message, apart from its body. In STOMP, it is a header.',
     lesson: 'selectors',
     forms: [],
   },
@@ -74,9 +71,15 @@ export const glossary = {
     lesson: 'message-groups',
     forms: [],
   },
+  singleActiveConsumer: {
+    name: 'Single active consumer',
+    text: 'A setting that makes a RabbitMQ queue deliver to only one consumer at a time, which keeps its messages in order. The other consumers wait, and one takes over if the active one leaves.',
+    lesson: 'which-one',
+    forms: [],
+  },
   virtualTopic: {
     name: 'Virtual topic',
-    text: 'A topic whose messages are also copied into each queue that is named after it. So several consumers can share one copy.',
+    text: 'A topic whose messages are also copied to each queue that is named after it. This lets several consumers share one copy.',
     lesson: 'which-one',
     forms: [],
   },

@@ -14,7 +14,7 @@ export default {
     '기본 설정에서는 메시지를 보내도 서버가 답하지 않습니다. 하나도 잃으면 안 되는 프로그램은 발행 확인을 켜고, 영속 메시지로 보내고, 확인받지 못한 것은 다시 보냅니다.',
   'learn.logOrQueue.title': '이벤트에는 로그, 작업에는 큐',
   'learn.logOrQueue.text':
-    '같은 티켓을 카프카와 RabbitMQ에 나란히 흘려 봅니다. 로그는 나중에 올 프로그램을 위해서도 티켓을 순서대로 남겨 둡니다. 큐는 워커가 몇이든 고루 나눠 주고, 끝난 티켓은 지웁니다.',
+    '같은 티켓을 Kafka와 RabbitMQ에 나란히 흘려 봅니다. 로그는 나중에 올 프로그램을 위해서도 티켓을 순서대로 남겨 둡니다. 큐는 워커가 몇이든 고루 나눠 주고, 끝난 티켓은 지웁니다.',
   'learn.chapter.activemq': 'ActiveMQ: 큐, 토픽, 셀렉터',
   'learn.destinations.title': '큐는 메시지를 나누고, 토픽은 복사합니다',
   'learn.destinations.text':
@@ -24,10 +24,7 @@ export default {
     '셀렉터는 메시지의 속성에 거는 조건이고, 검사는 서버가 합니다. 맞지 않는 메시지는 큐에서는 남아 있지만 토픽에서는 남지 않습니다.',
   'learn.messageGroups.title': '메시지 그룹은 컨슈머 하나가 끝까지 맡습니다',
   'learn.messageGroups.text':
-    '한 큐에 컨슈머가 여럿이면 끝나는 순서가 뒤섞입니다. 같은 그룹의 메시지는 모두 한 컨슈머에 가므로, 카프카에서 키가 같은 메시지처럼 순서가 지켜집니다.',
-  'learn.whichOne.title': '카프카, RabbitMQ, ActiveMQ 가운데 무엇을 고를까요?',
-  'learn.whichOne.text':
-    '같은 티켓과 같은 장애를 tabmq가 구현한 세 시스템에 흘려 봅니다. 실제로 일어난 일을 바탕으로 순서, 재전달, 다시 읽기, 라우팅을 표로 비교합니다.',
+    '한 큐에 컨슈머가 여럿이면 끝나는 순서가 뒤섞입니다. 같은 그룹의 메시지는 모두 한 컨슈머에 가므로, Kafka에서 키가 같은 메시지처럼 순서가 지켜집니다.',
 }
 
 export const glossary = {
@@ -39,13 +36,13 @@ export const glossary = {
   },
   jmsTopic: {
     name: '토픽(ActiveMQ)',
-    text: '메시지가 온 순간에 있는 구독마다 사본을 줍니다. 카프카의 토픽과 달리 아무것도 저장하지 않습니다.',
+    text: '메시지가 온 순간에 있는 구독마다 복사본을 줍니다. Kafka의 토픽과 달리 아무것도 저장하지 않습니다.',
     lesson: 'queue-or-topic',
     forms: [],
   },
   subscription: {
     name: '구독(subscription)',
-    text: '토픽의 메시지 가운데 한 컨슈머 몫의 사본을 담아 둡니다. 일반 구독은 컨슈머의 연결이 끊기면 사라집니다.',
+    text: '토픽의 메시지 가운데 한 컨슈머 몫의 복사본을 담아 둡니다. 일반 구독은 컨슈머의 연결이 끊기면 사라집니다.',
     lesson: 'queue-or-topic',
     forms: [],
   },
@@ -73,9 +70,15 @@ export const glossary = {
     lesson: 'message-groups',
     forms: [],
   },
+  singleActiveConsumer: {
+    name: '단일 활성 컨슈머(single active consumer)',
+    text: 'RabbitMQ 큐가 한 번에 컨슈머 하나에만 전달해서 순서를 지키게 하는 설정입니다. 나머지 컨슈머는 기다리다가, 활성 컨슈머가 떠나면 하나가 이어받습니다.',
+    lesson: 'which-one',
+    forms: [],
+  },
   virtualTopic: {
     name: '가상 토픽(virtual topic)',
-    text: '그 이름을 딴 큐마다 메시지가 복사되는 토픽입니다. 그래서 사본 한 벌을 여러 컨슈머가 나눠 처리할 수 있습니다.',
+    text: '그 이름을 딴 큐마다 메시지가 복사되는 토픽입니다. 그래서 복사본 한 벌을 여러 컨슈머가 나눠 처리할 수 있습니다.',
     lesson: 'which-one',
     forms: [],
   },

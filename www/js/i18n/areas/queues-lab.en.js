@@ -114,7 +114,6 @@ export default {
   'labQueues.side.jms': 'A queue (ActiveMQ)',
   'labQueues.gone.unwanted': 'Matched no subscription:',
   'labQueues.quick.receiver': '+ Consumer',
-  'labQueues.atEnd': 'At the end',
   'labQueues.jms.subscriptionOf': 'the subscription of {client}',
   'labQueues.jms.topic':
     'A topic stores nothing. It copies each message to the subscriptions that match at that moment.',

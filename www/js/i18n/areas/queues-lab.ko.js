@@ -111,7 +111,6 @@ export default {
   'labQueues.side.jms': '큐 (ActiveMQ)',
   'labQueues.gone.unwanted': '받을 구독이 없어 버림:',
   'labQueues.quick.receiver': '+ 컨슈머',
-  'labQueues.atEnd': '끝난 뒤',
   'labQueues.jms.subscriptionOf': '{client}의 구독',
   'labQueues.jms.topic': '토픽은 아무것도 저장하지 않습니다. 메시지가 오면 그때 그것을 원하는 구독에 복사합니다.',
   'labQueues.jms.selected': '이 셀렉터에 맞는 메시지를 받습니다: {selector}',

@@ -1,6 +1,13 @@
 export default {
   'lesson.range': '#{first}~#{last}',
   'lesson.none': '없음',
+  'lesson.message': '메시지 #{number}',
+  'lesson.message.withFate': '메시지 #{number} ({fate})',
+  'lesson.message.body': '본문',
+  'lesson.message.properties': '속성',
+  'lesson.message.until': '실행의 시계로 {time}까지의 이력입니다.',
+  'lesson.message.tombstone': '이 레코드는 툼스톤이어서 값이 없습니다.',
+  'lesson.message.foreign': '실험실의 프로듀서가 쓴 레코드가 아니어서 값은 보여 주지 않습니다.',
   'editor.lead':
     '이 수업을 고쳐서 나만의 수업으로 만드세요. 클러스터가 먼저 실행해 보고 맞지 않는 곳을 알려 줍니다. 초안은 이 브라우저에 보관됩니다.',
   'editor.try': '수업 해 보기',
@@ -17,7 +24,7 @@ export default {
   'editor.list.runs': '실행',
   'editor.list.goals': '목표',
   'editor.hint.steps':
-    '첫 단계에서 상황을 만들고, 그다음 독자가 예측합니다. 한 단계에서 켠 표시는 이후 단계에도 남습니다. 명령은 시간 막대에서 끌어 옮기세요. [[leader|이런 글]]은 용어 설명으로 연결됩니다.',
+    '첫 단계에서 상황을 만들고, 그다음 독자가 예상합니다. 한 단계에서 켠 표시는 이후 단계에도 남습니다. 명령은 시간 막대에서 끌어 옮기세요. [[leader|이런 글]]은 용어 설명으로 연결됩니다.',
   'editor.hint.answers': '실행이 끝났을 때 정확히 한 보기의 조건만 성립해야 합니다.',
   'editor.hint.runs':
     '비교할 설정마다 실행을 하나씩 둡니다. 결과 문장에서 수치는 {figure}, 그림에 나오는 메시지 번호는 {names}, 오프셋은 {offsets}처럼 씁니다.',
@@ -36,11 +43,12 @@ export default {
   'editor.field.figures': '비교할 수치',
   'editor.field.text': '글',
   'editor.field.action': '시작 버튼의 글',
-  'editor.field.ms': '길이, ms',
+  'editor.field.ms': '길이(ms)',
   'editor.field.show': '보여 줄 화면',
   'editor.field.label': '설정 이름',
   'editor.field.answer': '정답',
   'editor.field.verdict': '결과 문장',
+  'editor.field.advice': '이 설정을 고르면 좋은 경우(선택)',
   'editor.field.run': '실행',
   'editor.field.step': '단계',
 }

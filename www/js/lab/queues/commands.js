@@ -9,6 +9,7 @@ export const FIELDS = {
   maxLength: 'number',
   deadLetterExchange: 'name',
   deadLetterKey: 'name',
+  singleActiveConsumer: [true, false],
   pattern: 'name',
   confirms: [true, false],
   persistent: [true, false],
@@ -38,7 +39,7 @@ export const JMS_COMMANDS = {
 /** @type {Record<string, string>} */
 export const COMMANDS = {
   exchange: 'exchange type=direct',
-  queue: 'queue ttlMs= maxLength= deadLetterExchange= deadLetterKey=',
+  queue: 'queue ttlMs= maxLength= deadLetterExchange= deadLetterKey= singleActiveConsumer=false',
   bind: 'exchange queue pattern=',
   unbind: 'exchange queue pattern=',
   publisher: 'client exchange= keys= everyMs=500 count=∞ confirms=true persistent=true',

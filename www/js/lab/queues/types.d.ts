@@ -1,6 +1,6 @@
 // What the engine answers about the queues of a run (lab/src/queues/scene.rs).
-import type { Consumer, Message, Producer, Scene, TraceEvent } from '../../views/picture/queues/types.js'
-import type { Process } from '../types.js'
+import type { Consumer, Message, Producer, Queue, Scene, TraceEvent } from '../../views/picture/queues/types.js'
+import type { Fact, Process } from '../types.js'
 
 /** A client's `connection` and `id` are its position among the clients of queues, and stay when it connects again. */
 type Program = {
@@ -24,7 +24,9 @@ export type Publisher = Producer &
 /** `finished`: its last messages, the newest first. There, `redelivered` marks a repeat. */
 export type Worker = Consumer & Program & { finished: Message[] }
 
-export interface QueueScene extends Omit<Scene, 'state' | 'consumers'> {
+export interface QueueScene extends Omit<Scene, 'state' | 'consumers' | 'queues'> {
+  /** In the Lab, a message is `redelivered` only if a worker has had it. */
+  queues: (Omit<Queue, 'messages'> & { messages: (Message & { number?: number | null })[] })[]
   state: 'loading' | 'running' | 'blocked' | 'frozen' | 'killed'
   producers: Publisher[]
   consumers: Worker[]
@@ -35,3 +37,6 @@ export interface QueueScene extends Omit<Scene, 'state' | 'consumers'> {
   /** The last events of the server's trace. */
   events: (TraceEvent & { at: number })[]
 }
+
+/** A message as it was published, with all its steps. */
+export type Published = { number: number; publisher: string; key: string | null; body: string; facts: Fact[] }

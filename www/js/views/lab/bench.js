@@ -10,6 +10,7 @@ import { factList } from './facts.js'
 import { inMotion } from './flights.js'
 import { details } from './inspector.js'
 import { ledgerView } from './ledger.js'
+import { showMessage } from './message.js'
 import { Part } from './part.js'
 import { layerSwitches } from '../picture/layers.js'
 import '../picture/picture.js'
@@ -21,7 +22,6 @@ class Bench extends Part {
   static properties = { layers: { attribute: false }, isPlain: { attribute: false } }
   /** True if the reader may give commands. */ isFree = false
   /** False if the page shows the clock elsewhere. */ hasClock = true
-  /** True if the reader has opened a panel of a plain bench. */ #isUnfolded = false
   /** What the panel was drawn from. It changes less often than the picture. @type {unknown[]} */ #drawn = []
   /** @type {unknown} */ #selection = null
   /** What had the focus before the reader chose something. @type {Element | null} */ #opener = null
@@ -29,7 +29,7 @@ class Bench extends Part {
   constructor() {
     super()
     /** @type {import('../../lab/types.js').Layer[]} */ this.layers = ['copies']
-    /** True if the panels are folded away until the reader opens one. */ this.isPlain = false
+    /** True in a lesson: the picture comes first, and the lesson's menu opens the panels. */ this.isPlain = false
   }
 
   render() {
@@ -38,29 +38,38 @@ class Bench extends Part {
     const panels = ['story', 'messages', 'ledger', ...(this.isFree ? ['script'] : []), ...(other ? ['compare'] : [])]
     const panel = panels.includes(focus.panel) ? focus.panel : 'ledger'
     const shown = this.session.runs.filter((one) => one === run || (panel === 'compare' && one === other))
-    const isOpen = !this.isPlain || this.#isUnfolded || focus.selection !== null
-    const open = (/** @type {string} */ name) => {
-      this.#isUnfolded = !(this.#isUnfolded && name === panel && !focus.selection)
-      this.session.lookAt({ panel: name, selection: null })
+    const pictures = html`<div class="bench-body ${shown.length > 1 ? 'paired' : ''}">
+      ${shown.map((one) => this.#picture(one))}
+    </div>`
+    const content = (/** @type {boolean} */ isOpen) =>
+      this.#isDrawn(run, isOpen) ? noChange : isOpen ? this.#content(run, panel, shown) : ''
+    if (this.isPlain) {
+      const isOpen = Boolean(focus.panel || focus.selection)
+      return html`${pictures}
+        <div class="bench-controls">
+          <tabmq-clock class=${isOpen ? '' : 'plain'} .session=${this.session}></tabmq-clock>${this.#paging(run)}
+        </div>
+        <section class="bench-panel" aria-label=${t('lab.panels')} ?hidden=${!isOpen}>
+          ${focus.panel && !focus.selection ? this.#header(t(`lab.panel.${panel}`)) : ''} ${content(isOpen)}
+        </section>`
     }
     const tab = (/** @type {string} */ name) =>
       html`<button
         type="button"
         data-panel=${name}
-        aria-pressed=${isOpen && name === panel && !focus.selection}
-        @click=${() => open(name)}
+        aria-pressed=${name === panel && !focus.selection}
+        @click=${() => this.session.lookAt({ panel: name, selection: null })}
       >
         ${t(`lab.panel.${name}`)}
       </button>`
-    return html`${this.hasClock ? html`<tabmq-clock class=${this.isPlain ? 'plain' : ''} .session=${this.session}></tabmq-clock>` : ''}
-      <div class="bench-body ${shown.length > 1 ? 'paired' : ''}">${shown.map((one) => this.#picture(one))}</div>
-      <section class="bench-panel ${isOpen ? 'open' : ''}" aria-label=${t('lab.panels')}>
+    return html`${this.hasClock ? html`<tabmq-clock .session=${this.session}></tabmq-clock>` : ''} ${pictures}
+      <section class="bench-panel" aria-label=${t('lab.panels')}>
         <div class="bench-bar">
           <div class="bench-tabs">${panels.map(tab)}</div>
           ${this.#paging(run)}
           ${this.isFree ? layerSwitches(this.layers, (layers) => (this.layers = layers), queuePart?.layersOf(run.sight.script)) : ''}
         </div>
-        ${this.#isDrawn(run, isOpen) ? noChange : isOpen ? this.#content(run, panel, shown) : ''}
+        ${content(true)}
       </section>`
   }
 
@@ -83,8 +92,15 @@ class Bench extends Part {
   #picture(run) {
     const { session } = this
     const pick = async (/** @type {CustomEvent} */ { detail }) => {
+      // A record also sends `open-message`.
+      if (detail.kind === 'record') return
       if (run !== session.run) await session.choose(run)
       await session.select(detail)
+    }
+    const open = async (/** @type {CustomEvent} */ event) => {
+      event.stopPropagation()
+      if (run !== session.run) await session.choose(run)
+      await showMessage(session, event.detail)
     }
     const showsCopies = this.layers.includes('copies') || this.layers.includes('replicas')
     const { scene, flights } = inMotion(run.sight, session.isPlaying ? session.speed : 0, showsCopies)
@@ -99,7 +115,7 @@ class Bench extends Part {
         @room=${(/** @type {CustomEvent} */ { detail }) => session.lookAt({ cells: detail })}
       ></tabmq-picture>`
     const { layers, isFree } = this
-    return html`<section aria-label="${t('lab.picture')} ${run.name}">
+    return html`<section aria-label="${t('lab.picture')} ${run.name}" @open-message=${open}>
       ${session.runs.length > 1 ? html`<h2>${t('lab.run', { name: run.name })}</h2>` : ''}
       ${hasQueues(run.sight.script) ? queuePart?.pictures({ session, run, layers, isFree, pick }, ofLog) : ofLog()}
     </section>`
@@ -133,11 +149,7 @@ class Bench extends Part {
         class="bench-details"
         @keydown=${(/** @type {KeyboardEvent} */ { key }) => key === 'Escape' && this.#close()}
       >
-        <header>
-          <h2 tabindex="-1">${title}</h2>
-          <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${() => this.#close()}>×</button>
-        </header>
-        ${body}
+        ${this.#header(title)} ${body}
       </div>`
     }
     if (panel === 'messages') return diagram(session, sight)
@@ -148,12 +160,21 @@ class Bench extends Part {
     return html`<div class="bench-story" data-list="story">${factList(session, sight.story?.toReversed() ?? [])}</div>`
   }
 
+  /** @param {unknown} title */
+  #header(title) {
+    return html`<header class="bench-header">
+      <h2 tabindex="-1">${title}</h2>
+      <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${() => this.#close()}>×</button>
+    </header>`
+  }
+
+  /** Closes what the reader has clicked, or else a lesson's panel. */
   async #close() {
-    await this.session.select(null)
-    const back =
-      this.#opener?.isConnected && this.contains(this.#opener)
-        ? this.#opener
-        : this.querySelector(`[data-panel=${this.session.focus.panel}]`)
+    const { session } = this
+    const { selection, panel } = session.focus
+    const tab = this.closest('.lesson')?.querySelector('[data-do=menu]') ?? this.querySelector(`[data-panel=${panel}]`)
+    await session.lookAt(selection ? { selection: null } : { panel: '' })
+    const back = selection && this.#opener?.isConnected && this.contains(this.#opener) ? this.#opener : tab
     if (back instanceof HTMLElement) back.focus()
   }
 }

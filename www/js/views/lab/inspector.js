@@ -1,10 +1,11 @@
-// What the reader has clicked: a fact with its causes, a record with its trace, or a partition.
+// What the reader has clicked: a fact with its causes, a partition, a broker or a client.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { term, withTerms } from '../../kit/terms.js'
 import { queuePart } from '../../lab/queue-part.js'
 import { brokerControls, clientControls } from './controls.js'
 import { factList, sentence } from './facts.js'
+import { showMessage } from './message.js'
 import { nodeName, partitionName } from '../picture/names.js'
 import { ruleOf, seconds } from './words.js'
 
@@ -21,7 +22,7 @@ const BYTES_MAX = 2048
  * @param {Session} session @param {Sight} sight @param {import('../../lab/types.js').Selection} selection
  * @param {boolean} isFree true if the reader may give commands @returns {Details}
  */
-export function details(session, { explanation, trace, scene }, selection, isFree) {
+export function details(session, { explanation, scene }, selection, isFree) {
   const absent = { title: t('lab.absent'), body: '' }
   const controls = (/** @type {unknown} */ buttons) =>
     isFree ? buttons : html`<p class="hint">${t('lab.onlyFree')}</p>`
@@ -29,7 +30,7 @@ export function details(session, { explanation, trace, scene }, selection, isFre
     case 'fact':
       return explanation ? ofFact(session, explanation) : absent
     case 'record':
-      return (trace && ofRecord(session, trace)) ?? absent
+      return absent
     case 'partition': {
       const known = scene.partitions.find((one) => partitionName(one) === partitionName(selection))
       return known ? ofPartition(session, known) : absent
@@ -62,7 +63,7 @@ function ofFact(session, { fact, causes, effects, frame, steps }) {
     .slice(0, 6)
     .map(
       (id, index) =>
-        html`<button type="button" class="small" @click=${() => session.select({ kind: 'record', id })}>
+        html`<button type="button" class="small" @click=${() => showMessage(session, { record: id })}>
           ${t('lab.trace', { number: String(fact.numbers[index]) })}
         </button>`,
     )
@@ -132,21 +133,6 @@ function ofFrame(session, { fields, bytes, request, response, awaited }) {
       <summary>${t('lab.bytes', { count: bytes.length / 2 })}</summary>
       <pre tabindex="0">${hex.join('\n')}${bytes.length > BYTES_MAX * 2 ? '\n…' : ''}</pre>
     </details>`
-}
-
-/** @param {Session} session @param {import('../../lab/types.js').Trace} trace */
-function ofRecord(session, { record, facts }) {
-  if (!record) return null
-  const { producer, number, key, hash, place, fate } = record
-  const hashed =
-    producer && key !== null && place
-      ? html`<p>${t('lab.hash', { key, hash: String(hash), partition: place.partition })}</p>`
-      : ''
-  return {
-    title: `${producer ?? ''} #${number}: ${t(`lab.fate.${fate}`)}`,
-    body: html`${hashed}
-      <div data-list="trace">${factList(session, facts)}</div>`,
-  }
 }
 
 /** @param {Session} session @param {import('../../lab/types.js').Partition} known */

@@ -1,17 +1,19 @@
 // The course's table of contents: the short path, the statements with their lessons, and the glossary.
 import { html } from 'lit'
 import { addTexts, t } from '../../i18n/index.js'
+import { openWhen } from '../../kit/field.js'
 import { glossary, lessonOf } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { CHAPTERS, LESSONS, SHORT_PATH, fetchLesson, isDone, lessonAddress } from '../../lab/course.js'
-import { said } from '../../lab/lesson-format.js'
+import { brokersOf, said } from '../../lab/lesson-format.js'
 
 /** Of these statements an older book says something else: `learn.<statement>.now`. */
 const CHANGED = ['again', 'keyless', 'acks', 'quorum']
 
 class Contents extends View {
   static properties = { statement: {} }
-  /** By lesson. @type {Map<string, import('../../lab/lesson-types.js').Text> | null} */ #titles = null
+  /** By id. @type {Record<string, Pick<import('../../lab/lesson-types.js').Lesson, 'title' | 'steps'>> | null} */
+  #lessons = null
   /** The chapters whose texts have arrived. @type {[string, Record<string, string[]>][]} */ #chapters = []
   /** The statement that was scrolled to. */ #shown = ''
 
@@ -31,8 +33,12 @@ class Contents extends View {
         <p>${t('learn.lead')}</p>
       </header>
       ${
-        this.#titles
-          ? [this.#shortPath(), this.#chapters.map(([name, statements]) => this.#chapter(name, statements))]
+        this.#lessons
+          ? html`${this.#shortPath()}
+              <section class="course-chapters" aria-labelledby="course-chapters">
+                <h2 id="course-chapters">${t('lessons.all')}</h2>
+                ${this.#chapters.map(([name, statements]) => this.#chapter(name, statements))}
+              </section>`
           : html`<p class="note" role="status">${t('lessons.loading')}</p>`
       }
       <section class="course-own" aria-labelledby="course-own">
@@ -55,7 +61,7 @@ class Contents extends View {
   }
 
   updated() {
-    if (!this.#titles || this.statement === this.#shown) return
+    if (!this.#lessons || this.statement === this.#shown) return
     this.#shown = this.statement
     // After the shell has scrolled a new view to its top.
     requestAnimationFrame(() => this.querySelector('.statement.named')?.scrollIntoView({ block: 'center' }))
@@ -73,13 +79,17 @@ class Contents extends View {
         >${t(`learn.path.action.${action}`)}</a
       >
       <ol>
-        ${SHORT_PATH.map((id) => this.#link(id, true))}
+        ${SHORT_PATH.map((id) => this.#link(id, true, true))}
       </ol>
     </section>`
   }
 
-  /** @param {string} name @param {Record<string, string[]>} statements */
+  /** Folded, unless the address names a statement in it or the reader has begun it. @param {string} name @param {Record<string, string[]>} statements */
   #chapter(name, statements) {
+    const all = Object.values(statements).flat()
+    const [main] = this.#brokers(all[0])
+    const done = all.filter(isDone).length
+    const isUnderWay = done < all.length && all.some((id) => isDone(id) && !SHORT_PATH.includes(id))
     const statement = (/** @type {[string, string[]]} */ [id, lessons]) =>
       html`<li class="statement ${id === this.statement ? 'named' : ''}" data-statement=${id}>
         <div>
@@ -88,38 +98,51 @@ class Contents extends View {
           ${CHANGED.includes(id) ? html`<p><b>${t('learn.changed')}</b> ${t(`learn.${id}.now`)}</p>` : ''}
         </div>
         <ul>
-          ${lessons.map((lesson) => this.#link(lesson))}
+          ${lessons.map((lesson) => this.#link(lesson, false, name === 'choice' || this.#brokers(lesson).join() !== main))}
         </ul>
       </li>`
-    return html`<section>
-      <h2>${t(`learn.chapter.${name}`)}</h2>
+    return html`<details
+      class="course-chapter"
+      data-chapter=${name}
+      ${openWhen(Object.hasOwn(statements, this.statement) || (isUnderWay && !this.statement))}
+    >
+      <summary>
+        <b>${t(`learn.chapter.${name}`)}</b>
+        <small>${t(done ? 'learn.chapter.progress' : 'learn.chapter.size', { done, count: all.length })}</small>
+      </summary>
       <ol>
         ${Object.entries(statements).map(statement)}
       </ol>
-    </section>`
+    </details>`
   }
 
-  /** @param {string} id @param {boolean} [isShort] */
-  #link(id, isShort) {
+  /** @param {string} id */
+  #brokers(id) {
+    return this.#lessons ? brokersOf(this.#lessons[id]) : []
+  }
+
+  /** @param {string} id @param {boolean} isShort @param {boolean} namesBrokers */
+  #link(id, isShort, namesBrokers) {
     const done = isDone(id) ? html`<span class="hidden">${t('learn.done')}</span>` : ''
+    const brokers = namesBrokers ? html`<small>${this.#brokers(id).join(', ')}</small>` : ''
     return html`<li>
       <a class="course-link ${done && 'done'}" href=${lessonAddress(id, isShort)}
-        >${said(this.#titles?.get(id) ?? {})} ${done}</a
+        ><span>${said(this.#lessons?.[id].title ?? {})} ${brokers} ${done}</span></a
       >
     </li>`
   }
 
   async #load() {
     // A lesson that does not arrive is listed by its id, and says why when it is opened.
-    const titleOf = (/** @type {string} */ id) =>
+    const load = (/** @type {string} */ id) =>
       fetchLesson(id)
-        .then((json) => JSON.parse(json).title)
-        .catch(() => ({ en: id }))
+        .then((json) => JSON.parse(json))
+        .catch(() => ({ title: { en: id }, steps: [] }))
     const texts = Promise.all(['queues-course', 'queues'].map(addTexts)).catch(() => null)
-    const titles = await Promise.all(LESSONS.map(titleOf))
+    const lessons = await Promise.all(LESSONS.map(load))
     this.#chapters = Object.entries(CHAPTERS)
     if (!(await texts)) this.#chapters = this.#chapters.filter(([name]) => !['rabbitmq', 'activemq'].includes(name))
-    this.#titles = new Map(LESSONS.map((id, index) => [id, titles[index]]))
+    this.#lessons = Object.fromEntries(LESSONS.map((id, index) => [id, lessons[index]]))
     this.requestUpdate()
   }
 }

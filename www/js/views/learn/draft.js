@@ -58,7 +58,7 @@ export class Fields {
           html`<div class="lab-fields">
               ${this.#text(run, 'label')} ${this.#choice(run, 'answer', names(draft.answers))}
             </div>
-            ${this.#text(run, 'verdict', 2)}`,
+            ${this.#text(run, 'verdict', 2)} ${draft.comparison || run.advice ? this.#text(run, 'advice', 2) : ''}`,
       )}
       ${this.#list(
         'goals',
@@ -113,7 +113,7 @@ export class Fields {
   #text(owner, name, rows = 1) {
     const entered = (/** @type {Entered} */ { target: { value } }) => {
       const text = { ...owner[name], [lang()]: value }
-      this.#set(owner, name, name === 'action' && !said(text) ? undefined : text)
+      this.#set(owner, name, ['action', 'advice'].includes(name) && !said(text) ? undefined : text)
     }
     return html`<label
       >${t(`editor.field.${name}`)}<textarea

@@ -10,7 +10,7 @@ import { store, stored } from '../../kit/settings.js'
 import { LINK_MAX, packed, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
 import { fetchLesson } from '../../lab/course.js'
 import { Mistake } from '../../lab/engine.js'
-import { JMS_VERSION, LESSON_VERSION, upgraded } from '../../lab/lesson-format.js'
+import { JMS_VERSION, LESSON_VERSION, NEWEST_VERSION, upgraded } from '../../lab/lesson-format.js'
 import { loadQueuePartFor, queuePart } from '../../lab/queue-part.js'
 import { Part } from '../lab/part.js'
 import { errorNote } from '../lab/words.js'
@@ -128,7 +128,11 @@ class Editor extends Part {
 customElements.define('tabmq-lesson-editor', Editor)
 
 /** The earliest version that can hold a draft. @param {import('../../lab/lesson-types.js').Lesson} draft */
-const versionOf = (draft) => (draft.comparison ? JMS_VERSION : (queuePart?.versionOf(draft) ?? LESSON_VERSION))
+function versionOf(draft) {
+  if (draft.runs.some(({ advice }) => advice) || draft.comparison?.some(({ settings }) => settings))
+    return NEWEST_VERSION
+  return Math.max(draft.comparison ? JMS_VERSION : LESSON_VERSION, queuePart?.versionOf(draft) ?? LESSON_VERSION)
+}
 
 /** @param {string} address */
 function copyLink(address) {

@@ -2,9 +2,10 @@
 // verdict. Without `t` the step plays from its beginning; `watch=1` plays the whole run beside its verdict.
 import { html } from 'lit'
 import { live } from 'lit/directives/live.js'
-import { t } from '../../i18n/index.js'
+import { lang, t } from '../../i18n/index.js'
 import { addKey } from '../../kit/keys.js'
 import { navigate, route } from '../../kit/router.js'
+import { useStyles } from '../../kit/styles.js'
 import { labAddress, numberIn, unpacked, writeAddress } from '../../lab/address.js'
 import {
   LESSONS,
@@ -15,13 +16,16 @@ import {
   noProgress,
   progressOf,
 } from '../../lab/course.js'
-import { layersAt, questionOf, said } from '../../lab/lesson-format.js'
+import { brokersOf, layersAt, questionOf, said } from '../../lab/lesson-format.js'
 import { loadQueuePartFor } from '../../lab/queue-part.js'
 import '../lab/bench.js'
 import { Part } from '../lab/part.js'
 import { errorNote, loadingNote } from '../lab/words.js'
-import './present.js'
-import { explained, sideBySide, verdict } from './verdict.js'
+import { lessonMenu } from './menu.js'
+import { Texts } from './text.js'
+import { feedback, results } from './verdict.js'
+
+useStyles('./lesson.css', import.meta.url)
 
 /**
  * @typedef {import('../../lab/lesson-types.js').Lesson} Lesson
@@ -34,10 +38,8 @@ import { explained, sideBySide, verdict } from './verdict.js'
  * @property {number} run
  * @property {number} step
  * @property {boolean} isShort true on the short path
+ * @property {boolean} hasPicture false while a comparison's table stands in its place
  */
-
-/** Below this width the text is one column (learn.css). */
-const NARROW_PX = 900
 
 /** The time at which a step ends, in ms. @param {Lesson} lesson @param {number} step */
 const endOf = ({ steps }, step) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
@@ -53,6 +55,11 @@ export class LessonView extends Part {
   /** Addresses are followed one after the other. */ #following = Promise.resolve()
   /** The address that is shown. @type {URLSearchParams | null} */ #followed = null
   /** The title that the tab was told. */ #title = ''
+  /** The classes of the names in the picture of queues. @type {Map<string, string>} */ #colours = new Map()
+  /** What the texts were made from; the view is drawn in each frame. @type {unknown[]} */ #textsOf = []
+  /** @type {Texts | null} */ #texts = null
+  /** Where the reader last chose an answer. @type {Place | null} */ #answeredAt = null
+  #sizes = new ResizeObserver(() => requestAnimationFrame(() => this.#fit()))
 
   constructor() {
     super()
@@ -80,6 +87,8 @@ export class LessonView extends Part {
   willUpdate(changed) {
     if (changed.has('query')) {
       this.session.isPlaying = false
+      const menu = /** @type {HTMLElement | null} */ (this.querySelector('#lesson-menu'))
+      menu?.togglePopover(false)
       this.#following = this.#following.then(() => this.#follow(this.name, this.query))
     }
   }
@@ -94,45 +103,50 @@ export class LessonView extends Part {
     if (!place)
       return html`<h1>${t('nav.learn')}</h1>
         ${loadingNote(session)}`
-    const { id, link, lesson, run, step, isShort } = place
+    const { id, lesson, run, step, hasPicture } = place
     const current = lesson.steps[step]
+    const texts = this.#textsFor(place)
     const time = () => (session.isPlaying || session.now >= session.end ? '' : `&t=${session.now}`)
+    const menu = lessonMenu(place, session, {
+      chooseRun: (run) =>
+        navigate(addressOf({ ...place, run }, hasPicture && lesson.comparison && !current ? '&watch=1' : '')),
+      playFreely: () => this.#playFreely(place),
+      hash: () => addressOf(place, time()),
+    })
+    const recolour = (/** @type {CustomEvent<Map<string, string>>} */ { detail }) => {
+      this.#colours = new Map(detail)
+      this.requestUpdate()
+    }
     return html`<div
       class="lesson ${lesson.comparison ? 'compared' : ''}"
       data-step=${step}
       data-run=${run}
       aria-busy=${id !== this.name}
+      @colours=${recolour}
     >
       <header>
         ${all}
-        <h1 dir="auto">${said(lesson.title)}</h1>
-        <div class="lesson-tools">
-          ${this.#setting(place)}
-          <button type="button" class="quiet" data-do="free" @click=${() => this.#playFreely(place)}>
-            ${t('lessons.free')}
-          </button>
-          <a href="#/lessons/edit?${link ? `lesson=${link}` : `from=${id}`}">${t('lessons.edit')}</a>
-          <tabmq-present .hash=${() => addressOf(place, time())}></tabmq-present>
+        <div>
+          <h1 dir="auto">${said(lesson.title)}</h1>
+          ${brokersOf(lesson).map((name) => html`<span class="tag">${name}</span>`)}
+          <p dir="auto">${said(lesson.summary)}</p>
         </div>
+        ${menu}
       </header>
       <section class="lesson-text" aria-labelledby="lesson-step">
-        <div>
-          <h2 id="lesson-step" tabindex="-1">
-            ${current ? t('lessons.step', { step: step + 1, count: lesson.steps.length }) : t('lessons.verdict', { label: said(lesson.runs[run].label) })}
-            ${step ? '' : html`· <bdi>${said(lesson.summary)}</bdi>`}
-          </h2>
-          ${current ? html`<p dir="auto">${explained(lesson, current.text)}</p>` : verdict(place)}
-        </div>
-        ${current ? this.#prediction(place) : sideBySide(place, (run) => addressOf({ ...place, run }, '&watch=1'))}
-        <div class="lesson-buttons">
-          <button type="button" class="primary" data-do="next" @click=${() => this.#next()}>
-            <bdi>${onward(place).label}</bdi> →
-          </button>
-          ${step ? html`<button type="button" class="quiet" data-do="previous" @click=${() => this.#back()}>${t('lessons.back')}</button>` : ''}
-          ${isShort ? html`<small>${t('lessons.onPath', { number: SHORT_PATH.indexOf(id) + 1, count: SHORT_PATH.length })}</small>` : ''}
-        </div>
+        <h2 id="lesson-step" tabindex="-1">
+          ${current ? t('lessons.step', { step: step + 1, count: lesson.steps.length }) : t('lessons.result')}
+        </h2>
+        ${current ? '' : feedback(place)}
+        <p dir="auto">${texts.explained(said(current?.text ?? lesson.reason))}</p>
       </section>
-      <tabmq-bench .session=${session} .layers=${layersAt(lesson, step)} .isPlain=${!current?.show}></tabmq-bench>
+      ${
+        hasPicture || session.focus.panel
+          ? html`<tabmq-bench .session=${session} .layers=${layersAt(lesson, step)} .isPlain=${true}></tabmq-bench>`
+          : ''
+      }
+      ${current ? this.#question(place, texts) : results(place, texts, (run) => addressOf({ ...place, run }, '&watch=1'))}
+      ${this.#buttons(place)}
     </div>`
   }
 
@@ -142,41 +156,61 @@ export class LessonView extends Part {
     this.dispatchEvent(new Event('tabmq-title', { bubbles: true }))
   }
 
-  /** @param {Place} place */
-  #setting(place) {
-    const choose = (/** @type {import('../../kit/field.js').Entered} */ { target }) =>
-      navigate(addressOf({ ...place, run: Number(target.value) }))
-    return html`<label
-      >${t('lessons.setting')}
-      <select name="setting" @change=${choose}>
-        ${place.lesson.runs.map(
-          ({ label }, run) => html`<option value=${run} .selected=${run === place.run}>${said(label)}</option>`,
-        )}
-      </select></label
-    >`
+  /** Tells the picture how much of the window's height everything else takes. */
+  #fit() {
+    const [lesson, picture] = [this.querySelector('.lesson'), this.querySelector('.bench-body')]
+    if (!lesson || !picture || this.session.focus.selection) return
+    const gap = parseFloat(getComputedStyle(lesson).rowGap)
+    const parts = [...lesson.children].reduce((sum, part) => sum + part.clientHeight + gap, 0)
+    const around = scrollY + lesson.getBoundingClientRect().top + parts - picture.clientHeight
+    this.style.setProperty('--around', `${Math.ceil(around)}px`)
   }
 
-  /** The question at the first step, and the reader's answer at the later ones. @param {Place} place */
-  #prediction({ id, lesson, run, step, progress }) {
+  /** @param {Place} place */
+  #textsFor({ lesson, outcomes, run }) {
+    const [before, now] = [this.#textsOf, [outcomes[run], this.#colours, lang()]]
+    this.#textsOf = now
+    if (this.#texts && now.every((part, index) => part === before[index])) return this.#texts
+    return (this.#texts = new Texts(lesson, outcomes[run].script, this.#colours))
+  }
+
+  /** @param {Place} place */
+  #buttons(place) {
+    const { id, lesson, run, step, isShort } = place
+    const other = (run + 1) % lesson.runs.length
+    const offersOther = !lesson.steps[step] && other !== run
+    return html`<div class="lesson-buttons">
+      <button type="button" class="primary" data-do="next" @click=${() => this.#next()}>
+        <bdi>${onward(place).label}</bdi> →
+      </button>
+      ${step ? html`<button type="button" class="quiet" data-do="previous" @click=${() => this.#back()}>${t('lessons.back')}</button>` : ''}
+      ${offersOther ? html`<a data-do="other" href=${addressOf({ ...place, step: 0, run: other })}>${t('lessons.other', { label: said(lesson.runs[other].label) })}</a>` : ''}
+      ${isShort ? html`<small>${t('lessons.onPath', { number: SHORT_PATH.indexOf(id) + 1, count: SHORT_PATH.length })}</small>` : ''}
+    </div>`
+  }
+
+  /** The question with its answers. After the first step, a prediction that was made stays as it is. @param {Place} place @param {Texts} texts */
+  #question({ id, lesson, run, step, progress }, texts) {
     const chosen = progress.predictions[run] ?? -1
     const answer = lesson.answers[chosen]
-    const [question, label] = [questionOf(lesson, run), said(lesson.runs[run].label)]
-    if (step)
-      return answer
-        ? html`<p class="lesson-prediction" dir="auto">
-            ${question}<br /><b>${t('lessons.predicted', { answer: said(answer.text) })}</b>
-          </p>`
-        : ''
+    const [asked, label] = [questionOf(lesson, run), said(lesson.runs[run].label)]
+    const question = texts.named(asked.includes(label) ? asked : t('lessons.question', { label, question: asked }))
+    if (step && answer && this.#answeredAt !== this.#place)
+      return html`<div class="lesson-question">
+        <p dir="auto">${question}</p>
+        <p class="lesson-prediction" dir="auto">${t('lessons.predicted', { answer: said(answer.text) })}</p>
+      </div>`
     const choose = (/** @type {number} */ index) => {
       progress.predictions[run] = index
+      this.#answeredAt = this.#place
       keepProgress(id, progress)
       this.requestUpdate()
     }
     // After a click the arrow keys go on in the lesson, and do not change the answer.
     const clicked = (/** @type {MouseEvent} */ { detail }) =>
       detail && setTimeout(() => /** @type {HTMLElement | null} */ (this.querySelector('[data-do=next]'))?.focus())
-    return html`<fieldset @click=${clicked}>
-      <legend dir="auto">${question.includes(label) ? question : t('lessons.question', { label, question })}</legend>
+    return html`<fieldset class="lesson-question" @click=${clicked}>
+      <legend dir="auto">${question}</legend>
       ${lesson.answers.map(
         ({ text }, index) =>
           html`<label dir="auto"
@@ -231,14 +265,16 @@ export class LessonView extends Part {
       const known = before?.id === id && before.link === link ? before : await this.#load(id, link)
       // The session may belong to another lesson by now.
       if (!this.isConnected || query !== this.query) return
-      const { steps, runs } = known.lesson
+      const { steps, runs, comparison } = known.lesson
+      const [time, isWatched] = [numberIn(query, 't'), query.has('watch')]
+      const step = numberIn(query, 'step', steps.length) ?? 0
       const place = {
         ...known,
-        step: numberIn(query, 'step', steps.length) ?? 0,
+        step,
         run: numberIn(query, 'run', runs.length - 1) ?? 0,
         isShort: query.get('path') === 'short' && SHORT_PATH.includes(id),
+        hasPicture: step < steps.length || !comparison?.length || isWatched || time !== undefined,
       }
-      const [time, isWatched] = [numberIn(query, 't'), query.has('watch')]
       await this.#show(place, known === before && place.run === before.run, isWatched ? 0 : time)
       ;[this.#place, this.#error] = [place, null]
       const plays = isWatched || (time === undefined && steps[place.step])
@@ -249,11 +285,11 @@ export class LessonView extends Part {
     this.#followed = query
     this.requestUpdate()
     await this.updateComplete
-    if (!before || before.step === this.#place?.step) return
+    this.#sizes.disconnect()
+    for (const part of this.querySelectorAll('.lesson > *')) this.#sizes.observe(part)
+    if (!before || (before.step === this.#place?.step && !query.has('watch'))) return
     this.querySelector('h2')?.focus({ preventScroll: true })
-    // On a phone the step plays below its text.
-    if (innerWidth < NARROW_PX && this.#place?.step) this.querySelector('.lesson-text')?.scrollIntoView()
-    else scrollTo({ top: 0 })
+    scrollTo({ top: 0 })
   }
 
   /** @param {string} id @param {string | null} link */
@@ -275,9 +311,12 @@ export class LessonView extends Part {
     const { session } = this
     const current = lesson.steps[step]
     Object.assign(session, { begin: current ? endOf(lesson, step - 1) : 0, end: endOf(lesson, step) })
-    if (step !== this.#place?.step || !isOpen)
+    const before = this.#place
+    // A panel that the reader has opened stays open within a lesson.
+    const isKept = before?.lesson === lesson && session.focus.panel !== lesson.steps[before.step]?.show
+    if (step !== before?.step || !isOpen)
       Object.assign(session.focus, {
-        panel: current?.show ?? (current ? 'story' : 'ledger'),
+        panel: current?.show ?? (isKept ? session.focus.panel : ''),
         about: current?.about ?? ['records'],
         selection: null,
       })
@@ -296,7 +335,7 @@ function onward(place) {
     const next = lesson.steps[step + 1]
     return {
       to: addressOf({ ...place, step: step + 1 }),
-      label: next?.action ? said(next.action) : t(next ? 'lessons.next' : 'lessons.toVerdict'),
+      label: next?.action ? said(next.action) : t(next ? 'lessons.next' : 'lessons.toResult'),
     }
   }
   const lessons = isShort ? SHORT_PATH : LESSONS

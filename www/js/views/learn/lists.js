@@ -1,6 +1,6 @@
 // Adds to and removes from the lists of a draft, and keeps what refers to their items right.
 import { COMMANDS } from '../../lab/commands.js'
-import { JMS_VERSION, LESSON_VERSION, QUEUES_VERSION } from '../../lab/lesson-format.js'
+import { JMS_VERSION, LESSON_VERSION, NEWEST_VERSION, QUEUES_VERSION } from '../../lab/lesson-format.js'
 
 /** @typedef {'steps' | 'answers' | 'runs' | 'goals'} List */
 
@@ -19,10 +19,16 @@ const knobs = (part) =>
       : Object.values(part).flatMap(knobs)
     : []
 
+/** The same with the settings of a comparison. @param {import('../../lab/lesson-types.js').Lesson} draft */
+const listsByRun = (draft) => [
+  ...knobs(draft),
+  ...(draft.comparison ?? []).flatMap(({ settings }) => (settings ? [settings] : [])),
+]
+
 /** @param {import('../../lab/lesson-types.js').Lesson} draft @param {List} list */
 export function addTo(draft, list) {
   ;(draft[list] ??= []).push(/** @type {any} */ (structuredClone(NEW[list])))
-  if (list === 'runs') for (const values of knobs(draft)) values.push(values.at(-1))
+  if (list === 'runs') for (const values of listsByRun(draft)) values.push(values.at(-1))
 }
 
 /** @param {import('../../lab/lesson-types.js').Lesson} draft @param {List} list @param {number} gone */
@@ -33,7 +39,7 @@ export function removeFrom(draft, list, gone) {
   if (list === 'answers') for (const run of draft.runs) run.answer = moved(run.answer)
   if (list !== 'runs') return
   for (const goal of draft.goals ?? []) goal.run = moved(goal.run)
-  for (const values of knobs(draft)) values.splice(gone, 1)
+  for (const values of listsByRun(draft)) values.splice(gone, 1)
   for (const command of draft.steps.flatMap((step) => step.commands ?? []))
     if (Array.isArray(command.only)) command.only = command.only.filter((run) => run !== gone).map(moved)
 }
@@ -45,12 +51,13 @@ export function isEditable(text) {
     isObject(part) && Object.values(part).every((words) => typeof words === 'string')
   try {
     /** @type {import('../../lab/lesson-types.js').Lesson} */
-    const { version, cluster = {}, steps, answers, runs, goals = [], layers } = JSON.parse(text)
+    const { version, cluster = {}, steps, answers, runs, goals = [], layers, comparison = [] } = JSON.parse(text)
     return (
-      [1, LESSON_VERSION, QUEUES_VERSION, JMS_VERSION].includes(version) &&
+      [1, LESSON_VERSION, QUEUES_VERSION, JMS_VERSION, NEWEST_VERSION].includes(version) &&
       [{ layers }, ...steps].every((part) => Array.isArray(part.layers ?? [])) &&
       isObject(cluster) &&
-      runs.every(({ label }) => isText(label)) &&
+      runs.every(({ label, advice = {} }) => isText(label) && isText(advice)) &&
+      comparison.every(({ settings = [] }) => settings.every(isText)) &&
       [answers, goals].every((list) => list.every((item) => isText(item.text) && typeof item.check === 'string')) &&
       steps.every(
         (step) =>

@@ -9,11 +9,9 @@ import { useStyles } from '../../kit/styles.js'
 import { toast } from '../../kit/toasts.js'
 import { View } from '../../kit/view.js'
 import { LINK_MAX } from '../../lab/address.js'
+import { qrCode } from '../qr-code.js'
 
 useStyles('./present.css', import.meta.url)
-
-/** The code of a longer link is too fine for a phone's camera. */
-const QR_MAX = 1200
 
 const root = document.documentElement
 const isPresenting = () => root.classList.contains('presenting')
@@ -29,7 +27,7 @@ class Present extends View {
     document.addEventListener('fullscreenchange', () => document.fullscreenElement || this.#present(false), { signal })
     document.addEventListener(
       'keydown',
-      ({ key }) => key === 'Escape' && !document.querySelector('dialog[open], .tip') && this.#present(false),
+      ({ key }) => key === 'Escape' && !document.querySelector('dialog[open], :popover-open') && this.#present(false),
       { signal },
     )
     this.own(() => {
@@ -85,14 +83,4 @@ export async function shareLink(hash) {
     (error) => html`<p class="note">${t('present.noCode', { reason: error.message })}</p>`,
   )
   dialog.update()
-}
-
-/** @param {string} text */
-async function qrCode(text) {
-  if (text.length > QR_MAX) throw new Error(t('present.tooLong', { max: QR_MAX }))
-  const { data, size } = (await import('uqr')).encode(text, { border: 4 })
-  const squares = data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : '')))
-  return html`<svg class="present-code" viewBox="0 0 ${size} ${size}" role="img" aria-label=${t('present.code')}>
-    <path d=${squares.join('')}></path>
-  </svg>`
 }

@@ -1,32 +1,93 @@
-// The end of a lesson: what the cluster has answered beside the reader's prediction, and all settings side by side.
+// The end of a lesson: what the brokers did beside the reader's prediction, and all settings side by side.
 import { html, nothing } from 'lit'
 import { number, t } from '../../i18n/index.js'
-import { term, withTerms } from '../../kit/terms.js'
-import { QUEUES_VERSION, said, verdictOf, withFigures } from '../../lab/lesson-format.js'
+import { said, verdictOf, withFigures } from '../../lab/lesson-format.js'
 import { figureName } from '../lab/words.js'
 
-/** @typedef {import('./lesson.js').Place} Place */
-
 /**
- * A text with its terms. In a lesson about queues only the marked ones count: "ack" means something else there.
- * @param {Place['lesson']} lesson @param {import('../../lab/lesson-types.js').Text} text
+ * @typedef {import('./lesson.js').Place} Place
+ * @typedef {import('./text.js').Texts} Texts
+ * @typedef {(run: number) => string} Watch returns the address that plays a whole run
  */
-export function explained({ version }, text) {
-  if (version < QUEUES_VERSION) return withTerms(said(text))
-  const marked = (/** @type {string[]} */ [id, words = id]) => term(id, words)
-  return said(text)
-    .split(/\[\[(.+?)\]\]/)
-    .map((part, index) => (index % 2 ? marked(part.split('|')) : part))
+
+/** Whether the reader's prediction was right. @param {Place} place */
+export function feedback({ lesson, outcomes, run, progress }) {
+  const [predicted, found] = [lesson.answers[progress.predictions[run] ?? -1], lesson.answers[outcomes[run].answers[0]]]
+  if (!predicted) return ''
+  const isRight = predicted === found
+  return html`<p class="lesson-prediction ${isRight ? 'good' : 'warn'}">
+    ${t(isRight ? 'lessons.right' : 'lessons.wrong', { answer: said(predicted.text), found: said(found.text) })}
+  </p>`
 }
 
-/** @param {Place} place */
-export function verdict({ lesson, outcomes, run, progress }) {
-  const [predicted, found] = [lesson.answers[progress.predictions[run] ?? -1], lesson.answers[outcomes[run].answers[0]]]
-  const words = predicted && { answer: said(predicted.text), found: said(found.text) }
-  const isRight = predicted === found
-  return html`${words ? html`<p class="lesson-prediction ${isRight ? 'good' : 'warn'}">${t(isRight ? 'lessons.right' : 'lessons.wrong', words)}</p>` : ''}
-    <p dir="auto">${explained(lesson, lesson.reason)}</p>
-    ${lesson.figures?.length ? figureTable(lesson, outcomes) : ''}`
+/** @param {Place} place @param {Texts} texts @param {Watch} watch */
+export function results(place, texts, watch) {
+  const { lesson, outcomes } = place
+  return html`<section class="lesson-results" aria-label=${t('lessons.settings')}>
+    ${lesson.comparison?.length ? comparison(place, watch) : cards(place, texts, watch)} ${advice(lesson, texts)}
+    ${lesson.figures?.length ? figureTable(lesson, outcomes) : ''}
+  </section>`
+}
+
+/** @param {number} run @param {Watch} watch */
+const watchLink = (run, watch) =>
+  html`<a href=${watch(run)} data-watch=${run} aria-describedby="setting-${run}">${t('lessons.watch')}</a>`
+
+/** @param {Place} place @param {Texts} texts @param {Watch} watch */
+function cards({ lesson, outcomes, run: shown }, texts, watch) {
+  const setting = (/** @type {Place['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
+    html`<li aria-current=${run === shown ? 'true' : nothing}>
+      <h3 id="setting-${run}" dir="auto">${said(lesson.runs[run].label)}</h3>
+      ${watchLink(run, watch)}
+      <p class=${run === shown ? 'lesson-verdict' : ''} dir="auto">${texts.named(verdictOf(lesson, outcome, run))}</p>
+    </li>`
+  return html`<ul class="lesson-settings">
+    ${outcomes.map(setting)}
+  </ul>`
+}
+
+/** The runs as columns. A column is marked only beside its picture, or it would look like the winner. @param {Place} place @param {Watch} watch */
+function comparison({ lesson, outcomes, run: shown, hasPicture }, watch) {
+  const column = (/** @type {Place['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
+    html`<th scope="col" aria-current=${hasPicture && run === shown ? 'true' : nothing}>
+      <bdi id="setting-${run}">${said(lesson.runs[run].label)}</bdi> ${watchLink(run, watch)}
+      <small class=${run === shown ? 'lesson-verdict' : ''} dir="auto">${verdictOf(lesson, outcome, run)}</small>
+    </th>`
+  const row = (/** @type {import('../../lab/lesson-types.js').Aspect} */ aspect, /** @type {number} */ index) =>
+    html`<tr>
+      <th scope="row" dir="auto">${said(aspect.label)}</th>
+      ${outcomes.map(
+        (outcome, run) =>
+          html`<td data-label=${said(lesson.runs[run].label)} dir="auto">
+            ${withFigures(aspect.findings[outcome.findings[index][0]].text, outcome)}
+            ${aspect.settings ? html`<small>${t('lessons.because', { setting: said(aspect.settings[run]) })}</small>` : ''}
+          </td>`,
+      )}
+    </tr>`
+  return html`<table class="lesson-comparison">
+    <tr>
+      <td></td>
+      ${outcomes.map(column)}
+    </tr>
+    ${lesson.comparison?.map(row)}
+  </table>`
+}
+
+/** @param {Place['lesson']} lesson @param {Texts} texts */
+function advice({ runs }, texts) {
+  const items = runs.flatMap(({ label, advice }) =>
+    advice
+      ? html`<li>
+          <h3 dir="auto">${t('lessons.choose', { label: said(label) })}</h3>
+          <p dir="auto">${texts.explained(said(advice))}</p>
+        </li>`
+      : [],
+  )
+  return items.length
+    ? html`<ul class="lesson-advice">
+        ${items}
+      </ul>`
+    : ''
 }
 
 /** @param {Place['lesson']} lesson @param {Place['outcomes']} outcomes */
@@ -48,46 +109,4 @@ function figureTable({ runs, figures }, outcomes) {
       </table>
     </div>
   </details>`
-}
-
-/** @param {Place} place @param {(run: number) => string} watch the address that plays a whole run */
-export function sideBySide(place, watch) {
-  const { lesson, outcomes, run: shown } = place
-  if (lesson.comparison?.length) return comparison(place, watch)
-  const setting = (/** @type {Place['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
-    html`<li aria-current=${run === shown ? 'true' : nothing}>
-      <h3 id="setting-${run}" dir="auto">${said(lesson.runs[run].label)}</h3>
-      <a href=${watch(run)} data-watch=${run} aria-describedby="setting-${run}">${t('lessons.watch')}</a>
-      <p class=${run === shown ? 'lesson-verdict' : ''} dir="auto">${verdictOf(lesson, outcome, run)}</p>
-    </li>`
-  return html`<ul class="lesson-settings" aria-label=${t('lessons.settings')}>
-    ${outcomes.map(setting)}
-  </ul>`
-}
-
-/** The settings as columns, with what was found in each run. @param {Place} place @param {(run: number) => string} watch */
-function comparison({ lesson, outcomes, run: shown }, watch) {
-  /** @type {(label: string, cell: (outcome: Place['outcomes'][0], run: number) => string, kind?: string) => unknown} */
-  const row = (label, cell, kind = '') =>
-    html`<tr>
-      <th scope="row" dir="auto">${label}</th>
-      ${outcomes.map((outcome, run) => html`<td class=${run === shown ? `shown ${kind}` : ''} dir="auto">${cell(outcome, run)}</td>`)}
-    </tr>`
-  const column = (/** @type {Place['lesson']['runs'][0]} */ { label }, /** @type {number} */ run) =>
-    html`<th scope="col" class=${run === shown ? 'shown' : ''} aria-current=${run === shown ? 'true' : nothing}>
-      <bdi id="setting-${run}">${said(label)}</bdi>
-      <a href=${watch(run)} data-watch=${run} aria-describedby="setting-${run}">${t('lessons.watch')}</a>
-    </th>`
-  return html`<div class="lesson-comparison scroll" tabindex="0" role="group" aria-label=${t('lessons.settings')}>
-    <table>
-      <tr>
-        <td></td>
-        ${lesson.runs.map(column)}
-      </tr>
-      ${lesson.comparison?.map(({ label, findings }, index) =>
-        row(said(label), (outcome) => withFigures(findings[outcome.findings[index][0]].text, outcome)),
-      )}
-      ${row(t('labQueues.atEnd'), (outcome, run) => verdictOf(lesson, outcome, run), 'lesson-verdict')}
-    </table>
-  </div>`
 }

@@ -1,6 +1,6 @@
 // The picture of a run's queues, on the run's clock. Beside it stands the picture of the log, if the run has topics.
 import { html } from 'lit'
-import { duration, t } from '../../../i18n/index.js'
+import { t } from '../../../i18n/index.js'
 import { View } from '../../../kit/view.js'
 import { hasQueues } from '../../../lab/queue-part.js'
 import { EMPTY_SCENE } from '../../picture/queues/picture.js'
@@ -10,7 +10,6 @@ import { hasJms, withDestinations } from './jms.js'
 /**
  * @typedef {import('../../../lab/queues/types.js').QueueScene} QueueScene
  * @typedef {import('../../../lab/queues/types.js').Publisher} Publisher
- * @typedef {import('../../picture/queues/types.js').Queue} Queue
  * @typedef {import('../../../lab/session.js').Session} Session
  * @typedef {import('../../../lab/session.js').Run} Run
  * @typedef {{ session: Session, run: Run, layers: string[], isFree: boolean, pick: (event: CustomEvent) => unknown }} Shown
@@ -94,11 +93,11 @@ class LabQueues extends View {
     const free = isFree && run === session.run ? controls(session, run.sight) : {}
     // The body of a sender's message has its key, which is also its group.
     const labelled = (/** @type {import('../../picture/queues/types.js').Message[]} */ messages) =>
-      messages.map((one) =>
-        scene.jms
-          ? { ...one, group: undefined }
-          : { ...one, text: one.text && label(one.text, one.routing_key, layers) },
-      )
+      messages.map((one) => ({
+        ...one,
+        ...(scene.jms ? { group: undefined } : { text: one.text && label(one.text, one.routing_key, layers) }),
+        delivered_before: one.redelivered,
+      }))
     const queues = scene.queues.map((queue) => ({ ...queue, messages: labelled(queue.messages) }))
     const consumers = scene.consumers.map((one) => ({
       ...one,
@@ -110,7 +109,6 @@ class LabQueues extends View {
     const parts = {
       ...free,
       producer: (/** @type {Publisher} */ publisher) => [counts(publisher, layers), free.producer?.(publisher)],
-      queue: (/** @type {Queue} */ queue) => [limits(queue), free.queue?.(queue)],
       journal: () => [unread(scene), gone(scene), free.journal?.()],
     }
     return html`<tabmq-queue-picture
@@ -138,17 +136,17 @@ function counts({ published, confirmed, unconfirmed }, layers) {
   </span>`
 }
 
-/** @param {Queue} queue */
-function limits({ arguments: { 'x-message-ttl': ms } }) {
-  return typeof ms === 'number' ? html`<small>TTL ${duration(ms)}</small>` : ''
+/** @param {number} number */
+function messageButton(number) {
+  const open = (/** @type {Event} */ { target }) =>
+    target?.dispatchEvent(new CustomEvent('open-message', { bubbles: true, detail: { text: `#${number}` } }))
+  return html`<button type="button" @click=${open}><bdi>#${number}</bdi></button> `
 }
 
 /** A line with messages that are in no queue. @param {string} why @param {number[]} numbers */
 const outside = (why, numbers) =>
   numbers.length
-    ? html`<p class="lab-gone" data-gone=${why}>
-        ${t(`labQueues.gone.${why}`)} ${numbers.map((number) => html`<bdi>#${number}</bdi> `)}
-      </p>`
+    ? html`<p class="lab-gone" data-gone=${why}>${t(`labQueues.gone.${why}`)} ${numbers.map(messageButton)}</p>`
     : ''
 
 /** @param {QueueScene} scene */
