@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { commandsOf } from '../../../www/js/commands/index.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { becomes, goTo, openPage, picture, says, switchTo, violations } from '../../support/page.mjs'
+import { becomes, closeDialogs, goTo, openPage, picture, says, switchTo, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 const EDITOR = '[data-editor=code]'
@@ -282,6 +282,9 @@ client.activate()`,
     await run(page, programs[broker])
     await says(page, '[data-state=waiting]', new RegExp(`Open: ${protocol}`))
     await says(page, '.code-picture .qp-consumer', new RegExp(text))
+    await page.click(`.code-picture .qp-consumer button:has-text("${text}")`)
+    await says(page, 'dialog', new RegExp(text))
+    await closeDialogs(page)
     await says(page, '.code-picture', /^(?!.*(unrelated|another)).*fruit/)
     await page.click('[data-do=stop]')
     await idle(page)

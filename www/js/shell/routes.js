@@ -83,6 +83,12 @@ export const ROUTES = new Map(
       tag: 'tabmq-destinations',
       load: () => import('../views/queues/jms/destinations.js'),
     },
+    subscriptions: {
+      entry: 'inspect',
+      broker: 'activemq',
+      tag: 'tabmq-jms-topics',
+      load: () => import('../views/queues/jms/topics.js'),
+    },
     charts: { entry: 'inspect', tag: 'tabmq-charts', load: () => import('../views/charts/charts.js') },
     // The page cannot see the links between real Kafka brokers.
     network: isPiped
@@ -118,6 +124,7 @@ export const TABS = {
   activemq: [
     { label: 'nav.traffic', views: ['traffic/activemq'] },
     { label: 'nav.queues', views: ['destinations'] },
+    { label: 'nav.topics', views: ['subscriptions'] },
   ],
 }
 

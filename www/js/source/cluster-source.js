@@ -30,10 +30,6 @@
  * @property {(capability: import('./capabilities.js').Capability) => boolean} can
  * @property {string} [whyNoQueues] a sentence for the user, if it can't have queues
  * @property {string} [whereStored] a sentence for the user, if it has no `storage`
- * @property {boolean} isFar true if the brokers run in Node or in the Lab: this page stores nothing and can't take them over
- * @property {boolean} [isKafka] true for a cluster that tabmq does not run (kafka.js): views leave out what Kafka does
- *   not tell its clients
- * @property {boolean} [isLab] true for a run of the Lab
  * @property {() => number} [now] the brokers' time in ms since the epoch, if it is not the browser's
  * @property {() => Promise<void>} [begin] the Lab tells its run from the start, once the store listens
  * @property {boolean} [isPaused] true while the brokers' clock stands still

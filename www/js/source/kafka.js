@@ -34,8 +34,6 @@ export class KafkaSource {
   /** @type {Set<Parameters<ClusterSource['subscribe']>[0]>} */ #listeners = new Set()
   #changes = new Changes((event) => this.#listeners.forEach((listener) => listener(event)))
   #surveys = 0
-  isFar = true
-  isKafka = true
   name = 'Kafka'
   /** `waiting` while a request of the last survey has failed. @type {ClusterSource['role']} */ role = 'joined'
   /** Why it has failed. */

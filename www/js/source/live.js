@@ -23,9 +23,7 @@ export const appLive = (cluster) => new LiveSource(/** @type {OpenCluster} */ (c
  * @param {string} url this page's address @returns {Promise<ClusterSource>}
  */
 export async function joinLive(url) {
-  const source = new LiveSource(/** @type {OpenCluster} */ (await joinCluster(url)), CAPABILITIES.node)
-  source.isFar = true
-  return source
+  return new LiveSource(/** @type {OpenCluster} */ (await joinCluster(url)), CAPABILITIES.node)
 }
 
 /**
@@ -45,8 +43,6 @@ class LiveSource {
     this.#capabilities = capabilities
     this.cluster = cluster
     this.name = cluster.name
-    /** True if the brokers run in Node, not in this browser. */
-    this.isFar = false
     /** The latency of all producers of this page. */
     this.latency = new Latency()
   }

@@ -30,8 +30,6 @@ export class LabSource {
   /** @type {Run | null} */ #run = null
   /** The length of the run's script. Only taking a command out changes the past. */ #commands = 0
   /** The run's events and processes up to now. @type {import('../../lab/types.js').Fact[]} */ #facts = []
-  isFar = true
-  isLab = true
   /** @type {ClusterSource['role']} */ role = 'owner'
   latency = new Latency()
 

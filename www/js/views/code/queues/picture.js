@@ -20,6 +20,9 @@ import { CONNECTION } from './relay.js'
 /** The most producers that are drawn. */
 const PRODUCERS_MAX = 3
 
+/** @param {CustomEvent<Parameters<typeof import('../../messages/open.js').openMessage>[0]>} event */
+const open = async ({ detail }) => (await import('../../messages/open.js')).openMessage(detail)
+
 class ProgramPicture extends View {
   static slices = ['page']
   static properties = { vhost: {}, run: {}, isJms: { type: Boolean } }
@@ -74,7 +77,11 @@ class ProgramPicture extends View {
     const producers = scene.connections
       .filter(({ id }) => this.#producers.has(id))
       .map(({ id, name, label }) => ({ connection: id, label: label || name }))
-    return html`<tabmq-queue-picture .scene=${scene} .producers=${producers}></tabmq-queue-picture>
+    return html`<tabmq-queue-picture
+        .scene=${scene}
+        .producers=${producers}
+        @open-message=${open}
+      ></tabmq-queue-picture>
       ${scene.queues.length ? '' : emptyState(t('code.pictureEmpty'))}`
   }
 
