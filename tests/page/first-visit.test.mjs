@@ -1,16 +1,22 @@
 // Follows the steps of docs/FIRST_VISIT.md.
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
+import { readFile, readdir } from 'node:fs/promises'
 import en from '../../www/js/i18n/en.js'
 import { MOTION, fromRoot, openChromium, startSite } from '../support/browser.mjs'
-import { ready, says } from '../support/page.mjs'
+import { becomes, ready, says } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
 const text = await readFile(fromRoot('docs/FIRST_VISIT.md'), 'utf8')
 const labels = [...text.matchAll(/\*\*([^*]+)\*\*/g)].map(([, label]) => label.replace(/\s+/g, ' '))
 
-test('each label that the first visit names is on the page under that name', () => {
-  const texts = Object.values(en).flatMap((entry) => (typeof entry === 'string' ? [entry] : Object.values(entry)))
+test('each label that the first visit names is on the page under that name', async () => {
+  const names = (await readdir(fromRoot('www/js/i18n/areas'))).filter((name) => name.endsWith('.en.js'))
+  const areas = await Promise.all(names.map((name) => import(`../../www/js/i18n/areas/${name}`)))
+  const texts = [en, ...areas.map((area) => area.default)]
+    .flatMap(Object.values)
+    .flatMap((entry) => (typeof entry === 'string' ? [entry] : Object.values(entry)))
+    // A text that is mostly parameters would match any label.
+    .filter((entry) => /[A-Za-z]{2}/.test(entry.replace(/\{.*?\}/g, '')))
   const said = texts.map(
     (entry) => new RegExp(`^${entry.replace(/[.*+?^$()|[\]\\]/g, '\\$&').replace(/\{\w+\}/g, '.+')}$`),
   )
@@ -106,19 +112,21 @@ testMore('the first visit can be gone as it is written', { timeout: 280_000 }, a
   await go('Inspect')
   await go('Records')
   await says(page, 'tabmq-records', /again/)
-  for (const tab of ['Topics', 'Groups', 'Transactions', 'Charts', 'Network']) await go(tab)
+  for (const tab of ['Topics', 'Groups', 'Cluster', 'Transactions', 'Charts', 'Network']) await go(tab)
   await go('Code')
   await page.getByRole('button', { name: 'Run', exact: true }).click()
   await says(page, '.output', /Done\./, { timeoutMs: 60_000 })
-  await go('Share')
+  await page.click('[data-entry=share]')
   await press('Copy link')
   assert.match(await page.inputValue('dialog [name=link]'), /scenario=/)
-  await page.keyboard.press('Escape')
   await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Export', exact: true }).click()])
 
+  await page.keyboard.press('Escape')
   await page.goto(page.url().replace(/#.*/, '#/play/greetings'))
   await page.reload()
   await says(page, '.pic-cell', /again/)
-  await press('Start the demo')
-  await page.waitForSelector('[data-arrived]')
+  await becomes(() => page.locator('.pic-group .pic-client.running').count(), 3)
+  await press('Presets…')
+  await press('Café')
+  await page.waitForSelector('[data-demo=running]')
 })
