@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFile, readdir } from 'node:fs/promises'
 import en from '../../www/js/i18n/en.js'
+import { CAFE } from '../../www/js/queues/cafe.js'
 import { MOTION, fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { becomes, ready, says } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
@@ -17,6 +18,8 @@ test('each label that the first visit names is on the page under that name', asy
     .flatMap((entry) => (typeof entry === 'string' ? [entry] : Object.values(entry)))
     // A text that is mostly parameters would match any label.
     .filter((entry) => /[A-Za-z]{2}/.test(entry.replace(/\{.*?\}/g, '')))
+  // The names of the brokers and the café's samples are the same in each language.
+  texts.push('Kafka', 'RabbitMQ', 'ActiveMQ', ...CAFE.activemq.samples.map((sample) => sample.text))
   const said = texts.map(
     (entry) => new RegExp(`^${entry.replace(/[.*+?^$()|[\]\\]/g, '\\$&').replace(/\{\w+\}/g, '.+')}$`),
   )

@@ -27,6 +27,7 @@ const SCENARIO = {
   rabbitmq: [
     {
       vhost: 'shop',
+      composer: { exchange: 'orders' },
       definitions: {
         exchanges: [{ name: 'orders' }],
         queues: [{ name: 'billing' }],
@@ -40,6 +41,7 @@ const SCENARIO = {
   activemq: [
     {
       queues: ['jobs'],
+      composer: { to: { kind: 'queue', name: 'jobs' } },
       consumers: [{ name: 'boss', from: { kind: 'topic', name: 'news' }, durable: { clientId: 'boss', name: 'all' } }],
       producers: [{ name: 'desk', message: { to: { kind: 'topic', name: 'news' } }, everyMs: 5000 }],
     },

@@ -278,7 +278,7 @@ testMore('what the page did can be copied as commands, quoted for the shell', { 
   // Failed steps are not listed.
   await becomes(() => page.locator('.actions-done li').count(), 3)
   await page.click('tabmq-commands button:text("Copy as")')
-  const said = await page.textContent('dialog')
+  const said = await page.textContent('dialog:has(.copy)')
   assert.match(
     said,
     /kafka-topics\.sh --bootstrap-server localhost:9092 --create --topic orders \\\n {2}--partitions 6 --replication-factor 3 \\\n {2}--config retention\.ms=60000/,
@@ -289,7 +289,7 @@ testMore('what the page did can be copied as commands, quoted for the shell', { 
     /await producer\.send\(\{ topic: 'orders', messages: \[\{ key: 'ann', value: 'it\\'s \{"a": 1\}' \}\] \}\)/,
   )
   assert.match(said, /# broker 2 was killed: kill -9/)
-  await page.click('dialog section:nth-of-type(2) button')
+  await page.click('dialog .copy:nth-of-type(2) button')
   await until('it is on the clipboard', async () =>
     /kcat -b localhost:9092 -P/.test(await page.evaluate(() => navigator.clipboard.readText())),
   )
@@ -306,8 +306,8 @@ testMore('a long value is never printed whole, and is copied whole', async (t) =
   })
   await becomes(() => page.locator('.actions-done li').count(), 2)
   await page.click('tabmq-commands button:text("Copy as")')
-  await says(page, 'dialog', /more characters/)
-  await page.click('dialog section:last-of-type button')
+  await says(page, 'dialog:has(.copy)', /more characters/)
+  await page.click('dialog .copy:last-of-type button')
   await until('it is copied', () =>
     page.evaluate(async () => (await navigator.clipboard.readText()).length > 1_600_000),
   )

@@ -141,23 +141,6 @@ export default {
   'live.ledger.scope': 'The count began at {since}, when the page was loaded.',
   'live.ledger.limits':
     'The ledger leaves out transactions, and clients in other tabs, in programs and under Code. Records removed by retention or compaction do not count as lost. A loss stays counted even if an unclean election brings the record back.',
-  'live.trace.of': 'Trace of offset {offset} in partition {partition}',
-  'live.trace.open': 'Show its key and value',
-  'live.trace.after': '+{ms} ms',
-  'live.trace.nothing':
-    'Nothing is known of this offset. The page keeps only the latest reports, and none from before it was loaded.',
-  'live.trace.noSend': 'Send and acknowledgement are known only for what this tab has sent lately.',
-  'live.trace.reused': 'Leaders gave this offset to different records. The list has the steps of all of them.',
-  'live.trace.limits':
-    'Brokers report about every 16 ms, so their steps may have been earlier than listed. Only {lab} shows exact times, each request, the writes to storage, and causes.',
-  'live.step.sent': 'Producer {who} sends the record.',
-  'live.step.appended': 'Leader {who} has appended it.',
-  'live.step.copied': 'Follower {who} has copied it.',
-  'live.step.watermark': 'The high watermark of leader {who} has passed it.',
-  'live.step.acked': 'Producer {who} has the acknowledgements for its send.',
-  'live.step.delivered': 'Consumer {who} of {group} gets it.',
-  'live.step.committed': 'Group {who} has committed offset {to}.',
-  'live.step.truncated': 'Broker {who} has cut it from its log.',
-  'live.step.lost': "The acknowledged record of {who} is not in the new leader's log.",
+  'play.say.noRecord': 'Click a partition that has messages to see its newest one.',
   'play.say.missing': 'There is no topic “{missing}”. Your messages go to {topic}.',
 }

@@ -105,24 +105,6 @@ export default {
   'live.ledger.scope': '페이지를 연 {since}부터 센 결과입니다.',
   'live.ledger.limits':
     '다른 탭과 프로그램, 코드 화면의 클라이언트와 트랜잭션은 세지 않습니다. 보존 정책과 컴팩션에 따른 삭제는 유실이 아닙니다. 한 번 센 유실은 언클린 선출로 레코드가 돌아와도 그대로 남습니다.',
-  'live.trace.of': '파티션 {partition}, 오프셋 {offset} 추적',
-  'live.trace.open': '키와 값 보기',
-  'live.trace.after': '+{ms}밀리초',
-  'live.trace.nothing':
-    '이 오프셋에 대해 알려진 것이 없습니다. 페이지는 최근 보고만 보관하며, 페이지를 열기 전의 보고는 없습니다.',
-  'live.trace.noSend': '전송과 확인 응답은 이 탭의 프로듀서가 최근에 응답을 받은 경우에만 알 수 있습니다.',
-  'live.trace.reused':
-    '리더들이 이 오프셋을 서로 다른 레코드에 주었습니다. 목록에는 그 레코드들의 단계가 모두 있습니다.',
-  'live.trace.limits':
-    '브로커는 약 16밀리초마다 보고하므로 브로커의 단계는 표시된 것보다 일찍 일어났을 수 있습니다. 정확한 시각, 각 요청, 저장소 쓰기, 원인은 {lab}에서만 볼 수 있습니다.',
-  'live.step.sent': '프로듀서 {who}: 레코드를 보냅니다.',
-  'live.step.appended': '리더 {who}: 로그에 추가했습니다.',
-  'live.step.copied': '팔로워 {who}: 복사했습니다.',
-  'live.step.watermark': '리더 {who}: 하이 워터마크가 이 레코드를 지났습니다.',
-  'live.step.acked': '프로듀서 {who}: 전송에 대한 확인 응답을 모두 받았습니다.',
-  'live.step.delivered': '{group}의 컨슈머 {who}: 레코드를 받습니다.',
-  'live.step.committed': '그룹 {who}: 오프셋 {to} 커밋을 마쳤습니다.',
-  'live.step.truncated': '브로커 {who}: 로그에서 잘라 냈습니다.',
-  'live.step.lost': '{who}에서 확인 응답을 받은 레코드가 새 리더의 로그에 없습니다.',
+  'play.say.noRecord': '메시지가 있는 파티션을 클릭하면 가장 최근 메시지를 볼 수 있습니다.',
   'play.say.missing': '“{missing}” 토픽이 없습니다. 메시지는 {topic} 토픽으로 갑니다.',
 }

@@ -17,16 +17,16 @@ import * as members from '../../work/members.js'
 import * as repeaters from '../../work/repeaters.js'
 import { saved } from '../../work/saved.js'
 import { lastKnown } from '../last-known.js'
+import { openMessage } from '../messages/open.js'
 import { layerSwitches } from '../picture/layers.js'
 import '../picture/picture.js'
 import { Composer } from './composer.js'
 import { CONSUMERS_MAX, PRODUCERS_MAX, brokerButton, clientButtons, freeGroup } from './controls.js'
 import { liveLedger } from './ledger.js'
 import { Playback } from './playback.js'
-import { REBALANCE_MS, placeOf, recordId, sceneOf } from './scene.js'
+import { REBALANCE_MS, sceneOf } from './scene.js'
 import { sentence } from './sentence.js'
 import { TopicChooser } from './topics.js'
-import './trace.js'
 
 useStyles('./play.css', import.meta.url)
 
@@ -149,6 +149,7 @@ class Play extends View {
         .parts=${this.#parts(from, all.length)}
         .selection=${this.selection}
         @room=${(/** @type {CustomEvent<number>} */ { detail }) => (this.room = detail)}
+        @open-message=${(/** @type {CustomEvent} */ { detail }) => openMessage(detail)}
         @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.#pick(detail)}
       ></tabmq-picture>
       <p class="play-sentence" role="status" aria-busy=${isMoving} data-sentence>
@@ -171,8 +172,7 @@ class Play extends View {
               </details>`
             : ''
         }
-      </div>
-      ${this.selection?.kind === 'record' ? this.#record(this.selection.id) : ''}`
+      </div>`
   }
 
   /** @param {number} from @param {number} count of partitions @returns {import('../picture/picture.js').Parts} */
@@ -296,22 +296,6 @@ class Play extends View {
       >${t('live.from', { shown: PARTITIONS_MAX, count })}
       <input name="play-from" type="number" min="0" max=${count - PARTITIONS_MAX} .value=${String(from)} @input=${move}
     /></label>`
-  }
-
-  /** @param {number} id */
-  #record(id) {
-    const { topic } = this
-    const { partition, offset } = placeOf(id)
-    return html`<div class="play-record">
-      <div class="row spread">
-        <h2 tabindex="-1">${t('live.trace.of', { partition: String(partition), offset })}</h2>
-        <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${() => this.#close()}>×</button>
-      </div>
-      ${app.ledger ? html`<tabmq-live-trace .topic=${topic} .partition=${partition} .offset=${offset}></tabmq-live-trace>` : ''}
-      <a href="#/records?topic=${encodeURIComponent(topic)}&partition=${partition}&offset=${offset}"
-        >${t('live.trace.open')}</a
-      >
-    </div>`
   }
 
   /** Shows a topic that the user has chosen, also after a reload. @param {string} topic */
@@ -459,24 +443,25 @@ class Play extends View {
     this.requestUpdate()
   }
 
-  /** @param {Selection} selection */
-  async #pick(selection) {
-    if (selection.kind === 'broker') return navigate(`#/network/broker-${selection.id}`)
-    if (selection.kind === 'client' && JSON.stringify(selection) === JSON.stringify(this.selection))
-      return this.#close()
-    if (selection.kind === 'partition') {
-      const end = endOf(app.store.sources.partitions(this.topic)[selection.partition])
-      selection = { kind: 'record', id: recordId(selection.partition, Math.max(0, end - 1)) }
-    }
-    this.selection = selection
-    await this.updateComplete
-    if (selection.kind === 'record') this.#focus('.play-record h2')
+  /** A record also dispatches `open-message`. @param {Selection} selection */
+  #pick(selection) {
+    if (selection.kind === 'broker') navigate(`#/network/broker-${selection.id}`)
+    if (selection.kind === 'partition') this.#openNewest(selection.partition)
+    if (selection.kind !== 'client') return
+    if (JSON.stringify(selection) === JSON.stringify(this.selection)) this.#close()
+    else this.selection = selection
+  }
+
+  /** @param {number} partition */
+  #openNewest(partition) {
+    const { topic } = this
+    const end = endOf(app.store.sources.partitions(topic)[partition])
+    if (end > 0) openMessage({ topic, partition, offset: end - 1 })
+    else this.#say(() => t('play.say.noRecord'))
   }
 
   #close() {
-    this.#focus(
-      this.selection?.kind === 'client' ? `[data-menu="${CSS.escape(this.selection.name)}"]` : '.pic-brokers .pic-head',
-    )
+    if (this.selection?.kind === 'client') this.#focus(`[data-menu="${CSS.escape(this.selection.name)}"]`)
     this.selection = null
   }
 

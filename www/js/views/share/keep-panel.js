@@ -197,6 +197,7 @@ class Keep extends View {
   /** @param {string} name @param {Uint8Array} zip */
   #import(name, zip) {
     let leftOver = ''
+    let isCancelled = false
     return this.job.run(
       t('share.importing', { name }),
       async (tools) => {
@@ -206,7 +207,8 @@ class Keep extends View {
           return renumbered.length ? `${done} ${t('share.renumbered', { topics: renumbered.join(', ') })}` : done
         } catch (error) {
           if (error.why === 'leftOver') leftOver = inWords(error, name)
-          if (tools.signal.aborted) throw error
+          isCancelled = tools.signal.aborted
+          if (isCancelled) throw error
           let why = inWords(error, name).replace(/\.?$/, '.')
           if (['topicsExist', 'groupsHaveMembers'].includes(error.why)) {
             const canCreate = hasUrl && app.source.can('runInBrowser')
@@ -216,7 +218,7 @@ class Keep extends View {
           throw new Error(leftOver ? error.detail : `${t('share.refused')} ${why}`, { cause: error })
         }
       },
-      { partly: () => leftOver || t('share.nothingLeft') },
+      { partly: () => leftOver || (isCancelled ? t('share.nothingLeft') : '') },
     )
   }
 

@@ -34,7 +34,9 @@ class LinkPanel extends View {
     this.#scenario = null
     this.#link = ''
     // A failure shows when the user asks for a link or a file.
-    this.#read(left.signal).catch(() => {})
+    const read = () => void this.#read(left.signal).catch(() => {})
+    this.own(app.store.watch(['topics'], read, { everyMs: 2000 }))
+    read()
   }
 
   render() {
