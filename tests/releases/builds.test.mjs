@@ -1,17 +1,30 @@
 // The releases' own builds beside this one, in one browser: `scripts/test.sh releases`.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { seal } from '../../www/js/views/share/scenario.js'
 import { fromRoot, openChromium } from '../support/browser.mjs'
+import { says } from '../support/page.mjs'
 import { testByName } from '../support/tiers.mjs'
 import { RELEASES, inTab, startRelease } from './harness.mjs'
 
+const buildOf = (commit) =>
+  execFileSync(process.execPath, [fromRoot('scripts/build-release.mjs'), commit], {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  }).trim()
+
+for (const commit of RELEASES)
+  testByName(`${commit} says that a link of this build is too new`, async (t) => {
+    const site = await startRelease(t, buildOf(commit))
+    // The page of an older release has an inline import map.
+    const browser = await openChromium(t, { options: { bypassCSP: true } })
+    const page = await browser.open(`${site.url}/?lang=en#/share?scenario=${seal('{"brokers":3}')}`)
+    await says(page, '[data-scenario=bad]', /version 3/)
+  })
+
 for (const commit of RELEASES)
   testByName(`${commit} and this build take turns on a site, and nothing is lost`, async (t) => {
-    const stdio = ['ignore', 'pipe', 'inherit']
-    const released = execFileSync(process.execPath, [fromRoot('scripts/build-release.mjs'), commit], {
-      encoding: 'utf8',
-      stdio,
-    }).trim()
+    const released = buildOf(commit)
     const site = await startRelease(t, released)
     const browser = await openChromium(t)
     const tabOf = async (dist) => {
