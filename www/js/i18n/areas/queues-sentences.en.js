@@ -19,7 +19,7 @@ export default {
   'queues.say.unroutable.onward': 'No route from {exchange} takes “{text}” to a queue, so it is gone.',
   'queues.say.unroutable.noQueue': 'The default exchange found no queue named “{key}”, so “{text}” is gone.',
   'queues.say.unroutable.delayed': 'The exchange {exchange} has not routed “{text}” to a queue yet.',
-  'queues.say.pending': 'It is not stored yet, so no consumer has received it.',
+  'queues.say.pending': 'It is not stored yet, so it can’t be delivered.',
   'queues.say.pendingIn': 'It is not stored yet in {queues}.',
   'queues.say.waitsIn': 'It waits in {queues}.',
   'queues.say.noConsumer': 'It waits, because {queue} has no consumer.',

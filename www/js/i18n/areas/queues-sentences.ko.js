@@ -17,7 +17,7 @@ export default {
   'queues.say.unroutable.onward': '{exchange}에서 “{text}”{을/를} 큐까지 보낼 경로가 없어서 메시지가 사라졌습니다.',
   'queues.say.unroutable.noQueue': '기본 익스체인지가 이름이 “{key}”인 큐를 찾지 못해 “{text}”{이/가} 사라졌습니다.',
   'queues.say.unroutable.delayed': '{exchange} 익스체인지는 “{text}”{을/를} 아직 어느 큐에도 넣지 않았습니다.',
-  'queues.say.pending': '아직 저장되지 않아서 어느 컨슈머도 받지 못했습니다.',
+  'queues.say.pending': '아직 저장되지 않아서 전달할 수 없습니다.',
   'queues.say.pendingIn': '{queues}에는 아직 저장되지 않았습니다.',
   'queues.say.waitsIn': '{queues}에서 대기 중입니다.',
   'queues.say.noConsumer': '{queue}에 컨슈머가 없어서 기다립니다.',

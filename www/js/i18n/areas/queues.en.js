@@ -100,6 +100,7 @@ export default {
   'queues.role.exchange': 'An exchange decides which queues get a message.',
   'queues.role.queue': 'A queue keeps messages until a consumer is ready for them.',
   'queues.role.consumer': 'A consumer receives messages, and does the work that they ask for.',
+  'queues.byName': 'by name',
   'queues.emptyKey': 'empty key',
   'queues.allMessages': 'all messages',
   'queues.unacked': '{count} unacked',

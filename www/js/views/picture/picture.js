@@ -159,7 +159,7 @@ export class Picture extends View {
 
   #measure() {
     const [lines, flights, cells] = ['.pic-lines', '.pic-flights', '.pic-cells'].map((part) => this.querySelector(part))
-    if (!(lines instanceof SVGElement && flights instanceof HTMLElement)) return
+    if (!(this.isConnected && lines instanceof SVGElement && flights instanceof HTMLElement)) return
     if (cells?.clientWidth) {
       const style = getComputedStyle(cells)
       const cellPx = parseFloat(style.getPropertyValue('--cell')) * parseFloat(style.fontSize)

@@ -82,6 +82,8 @@ export class Followed {
       const sent = this.#sentTo.get(queue)
       const { name = '', isOwn = false, needsAck = false } = sent?.known ?? {}
       if (!sent || isOwn) return []
+      // A consumer that the scene lacks may be one of the page's, which has not received it.
+      if (!sent.known && sent.consumer !== null) return [{ kind: 'sent', queue }]
       return [{ kind: step.type === 'acked' && needsAck && name ? 'acked' : 'sent', queue, name, isDeleted }]
     }
     if (!drawn) return []

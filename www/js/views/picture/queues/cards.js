@@ -140,7 +140,7 @@ export const exchangeCard = (drawing, exchange) =>
 /** The text on a binding; '' if it takes every message. @param {import('./types.js').Scene} scene @param {Binding} binding */
 function bindingText({ jms, exchanges }, binding) {
   const { implicit, source, routing_key: key } = binding
-  if (implicit === 'default') return isGenerated(key) ? `…${key.slice(-4)}` : key
+  if (implicit === 'default') return isGenerated(key) ? t('queues.byName') : key
   if (implicit || jms) return keyText(binding)
   const type = exchanges.find(({ name }) => name === source)?.type
   if (type === 'fanout') return ''

@@ -53,7 +53,6 @@ export class QueuePicture extends View {
   /** Where each connection has last published. @type {Map<number, Target>} */ #published = new Map()
   /** The colour of each drawn queue. It stays while others come and go. @type {Map<string, number>} */ #colours =
     new Map()
-  #nextColour = 0
   /** @type {Map<string, import('./types.js').Consumer[]>} */ #consumers = new Map()
   /** The scene as it is drawn. */ #drawn = EMPTY_SCENE
   /** The latest messages that came back from a consumer, as `id queue`. @type {Set<string>} */ #returned = new Set()
@@ -176,9 +175,16 @@ export class QueuePicture extends View {
     this.#layout = layoutOf(this.#drawn, this.filter, inUse)
     this.#restoreFocus = keepFocus(this)
     this.#consumers = groupBy(this.#drawn.consumers, ({ queue }) => queue)
+    const taken = new Set(this.#queues.map(({ name }) => this.#colours.get(name)))
+    const firstFree = () => {
+      let free = 0
+      while (taken.has(free)) free++
+      taken.add(free)
+      return free
+    }
     // Many queues have the colours of their exchanges.
     const colour = (/** @type {string} */ name, /** @type {number} */ group) =>
-      this.#isLarge ? group : (this.#colours.get(name) ?? this.#nextColour++)
+      this.#isLarge ? group : (this.#colours.get(name) ?? firstFree())
     this.#colours = new Map(
       this.#layout.groups.flatMap(({ queues }, group) => queues.map(({ name }) => [name, colour(name, group)])),
     )
@@ -339,7 +345,7 @@ export class QueuePicture extends View {
 
   #drawLines() {
     const canvas = this.querySelector('.pic-lines')
-    if (!(canvas instanceof SVGElement)) return
+    if (!(this.isConnected && canvas instanceof SVGElement)) return
     const selected = this.#selected
     /** @type {import('./lines.js').Line[]} */
     const lines = []
