@@ -6,7 +6,7 @@ import { testMore } from '../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** Every view, and the pages below some of them. The demo has this topic and this group. */
+/** Every view, and the pages below some of them. The demo has this topic and this group, and the café the rest. */
 const addresses = ({ topic, group }) => [
   ...VIEWS,
   ...[
@@ -18,7 +18,12 @@ const addresses = ({ topic, group }) => [
     `groups/${group}`,
     'network/link-1-2',
   ],
-  ...['exchanges/amq.topic?vhost=%2F', 'queues/checked?vhost=%2F', 'destinations/checked'],
+  ...[
+    'exchanges/orders?vhost=cafe',
+    'queues/kitchen?vhost=cafe',
+    'destinations/cafe.orders',
+    'destinations/subscription://manager/urgent-news',
+  ],
 ]
 /** The visible texts whose type is smaller than 13 px. @param {Page} page */
 const tinyTexts = (page) =>
@@ -53,12 +58,6 @@ for (const [colorScheme, width, language] of /** @type {['light' | 'dark', numbe
         const { topic, group } = /** @type {any} */ (globalThis).tabmq.demo
         return { topic, group }
       })
-      await page.evaluate(async () => {
-        const { server } = await import(/** @type {any} */ ('/js/queues/server.js'))
-        await server.api('PUT', 'tabmq/jms/queues/checked')
-        const message = { routing_key: 'checked', properties: {}, payload: 'a cake', payload_encoding: 'string' }
-        await server.api('POST', 'exchanges/%2F/amq.default/publish', message)
-      })
       const faults = []
       /** @param {string} name */
       const check = async (name) => {
@@ -75,13 +74,22 @@ for (const [colorScheme, width, language] of /** @type {['light' | 'dark', numbe
         await page.evaluate((address) => void (location.hash = `#/${address}`), address)
         const view = name.replace('lessons', 'learn')
         if (/^(code|traffic)$/.test(view)) await page.waitForSelector(`[data-switch=${param ?? 'kafka'}][aria-current]`)
-        await page.waitForSelector(`main > ${tagOf(view)} h1`, { state: 'attached' })
+        const tag = tagOf(address.includes('subscription:') ? 'subscriptions' : view)
+        await page.waitForSelector(`main > ${tag} h1`, { state: 'attached' })
         if (/^(lab|lessons\/acks)/.test(address)) await page.waitForSelector('tabmq-picture [data-node]')
         if (/^(rabbit|active)mq$/.test(view)) await page.waitForSelector('.qp-consumer.running')
         if (/^(exchanges|queues|destinations|subscriptions|traffic)/.test(view))
           await page.waitForSelector('main .panel')
         if (view === 'code') await page.waitForSelector('tabmq-code:has(.cm-content):has(.pic)')
         await check(address)
+        // The café has the most to show, also in the views that follow.
+        if (/^(rabbit|active)mq$/.test(view)) {
+          await page.click('tabmq-presets button')
+          await page.click('[data-preset=cafe]')
+          await page.waitForSelector('[data-do=ack-cook]')
+          await page.waitForSelector('dialog', { state: 'detached' })
+          await check(`${address} with the café`)
+        }
         // Both dialogs differ by broker, but those of the two queue brokers only in their words.
         for (const dialog of { topics: ['share', 'cluster'], queues: ['share'] }[address] ?? []) {
           await goTo(page, dialog)

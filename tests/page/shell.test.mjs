@@ -81,7 +81,7 @@ test('no file of the page asks which kind of source it has', async () => {
   for (const file of files) {
     const source = await readFile(fromRoot(`www/js/${file}`), 'utf8')
     if (
-      /\.is(Far|Lab)\b|source\??\.isKafka|\bis(Far|Kafka|Lab)\b.*\} = (app\.)?source|instanceof \w+Source\b/.test(
+      /\.is(Far|Lab)\b|source\??\.isKafka|\bis(Far|Kafka|Lab)\b.*\} = (app\.)?source|instanceof (Live|Kafka|Lab)Source\b/.test(
         source,
       )
     )

@@ -92,7 +92,6 @@ export class Shell extends View {
         .readyMs=${this.readyMs}
       ></tabmq-header>
       ${here?.entry === 'inspect' ? inspectTabs(this.#shown) : ''}
-      ${here?.entry === 'play' && here.fills && app.isPlayground ? html`<p class="tagline">${t('shell.tagline')}</p>` : ''}
       <main id="main" tabindex="-1" class=${here?.fills ? 'fills' : ''}>
         ${here?.isSimulated ? '' : this.#notices()} ${this.#view ?? (this.failure ? '' : opening)}
       </main>
@@ -100,15 +99,23 @@ export class Shell extends View {
       <tabmq-toasts></tabmq-toasts>`
   }
 
+  /** One line that tells visitors where they are. */
+  #introduction() {
+    if (this.readyMs === null) return ''
+    if (isLinkCluster(app.source.name)) return html`<tabmq-link-notice></tabmq-link-notice>`
+    const isFirstScreen = app.isPlayground && this.#shown === pathOf('play')
+    return isFirstScreen ? html`<p class="tagline">${t('shell.tagline')}</p>` : ''
+  }
+
   /** What stands above each view of the open cluster. */
   #notices() {
     // Play says it in its own sentence.
     const condition = this.#shown === 'play' ? '' : html`<tabmq-condition></tabmq-condition>`
-    return html`${app.store?.paused ? html`<p class="paused" role="status">${t('shell.paused', { count: app.store.held.length })}</p>` : ''}
+    return html`${this.#introduction()}
+    ${app.store?.paused ? html`<p class="paused" role="status">${t('shell.paused', { count: app.store.held.length })}</p>` : ''}
     ${this.failure ? html`<tabmq-failure .error=${this.failure.error} .cluster=${this.failure.cluster}></tabmq-failure>` : ''}
     ${this.#unknown ? html`<p class="elsewhere" role="status" data-note="unknown">${t('shell.unknown', { name: this.#unknown })}</p>` : ''}
     ${app.source?.can('rewind') ? html`<tabmq-lab-bar class="panel"></tabmq-lab-bar>` : ''} ${settingsNote()}
-    ${this.readyMs !== null && isLinkCluster(app.source.name) ? html`<tabmq-link-notice></tabmq-link-notice>` : ''}
     ${this.readyMs === null ? '' : html`<tabmq-elsewhere></tabmq-elsewhere>${condition}<tabmq-full-storage></tabmq-full-storage>`}`
   }
 
