@@ -4,6 +4,7 @@ import { kafkajs, tabmq } from '../support/node.mjs'
 import { openChromium, until } from '../support/browser.mjs'
 import { goTo, picture, ready, says, violations } from '../support/page.mjs'
 import { testMore } from '../support/tiers.mjs'
+import { add, holds, running, send } from './views/queue-tools.mjs'
 
 testMore('the page of npx tabmq --ui shows what Kafka clients do, sends records, and kills brokers', async (t) => {
   const { child, printed } = tabmq(t, '--port', '0', '--brokers', '3', '--ui')
@@ -35,11 +36,8 @@ testMore('the page of npx tabmq --ui shows what Kafka clients do, sends records,
   await admin.disconnect()
 
   await goTo(page, 'share')
-  assert.deepEqual(
-    await page.locator('tabmq-share h2').allTextContents(),
-    ['Export and import', 'Storage', 'History, as commands'],
-    'nothing that needs storage in this browser, and no link that would end with the process',
-  )
+  await says(page, 'tabmq-share', /Snapshots and imports.*History, as commands/)
+  assert.equal(await page.locator('[data-do=link]').count(), 0, 'no link that would end with the process')
   await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.source.kill(2))
   await says(page, '#status', /^2 of 3 brokers up$/)
   await page.reload()
@@ -75,10 +73,13 @@ testMore('the page of npx tabmq --ui plays with the queues in Node, and adds no 
   const [, url] = /^the page is at (.*)$/m.exec(printed.out) ?? []
   const page = await (await openChromium(t)).open(`${url}&lang=en#/rabbitmq`)
   await page.click('[data-do=start-server]')
-  await says(page, '[data-sentence]', /has no queue/)
-  await page.click('[data-do=example]')
-  await page.waitForSelector('.qp-consumer.running [data-do=kill-cook]')
-  await page.click('.queue-keys >> text=food.cake')
-  await page.click('main .primary')
-  await says(page, '[data-sentence]', /to the queue kitchen\. cook has it/)
+  await page.waitForSelector('[data-do=add-queue]')
+  assert.equal(await page.locator('[data-node^="queue:"]').count(), 0)
+  await add(page, 'queue', { name: 'jobs' })
+  await add(page, 'consumer', { name: 'cook' })
+  await running(page, 1)
+  await send(page, {}, 'cake')
+  await holds(page, 'cook', ['cake'])
+  await goTo(page, 'traffic/rabbitmq')
+  await says(page, '[data-clients]', /cook consumes from the queue jobs 1 unacked/)
 })

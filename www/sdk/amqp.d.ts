@@ -139,7 +139,10 @@ type WebSocketClass = typeof globalThis extends { WebSocket: infer Class }
 
 export type DeathReason = 'rejected' | 'expired' | 'maxlen' | 'delivery_limit'
 
-/** A step of a message. The numbers of messages, connections and consumers hold for one life of the server. */
+/**
+ * A step of a message. The numbers of messages, connections and consumers hold for one life of the server. A message is
+ * `delivered` when it leaves the server. A stream keeps a message that is `acked`.
+ */
 export type TraceEvent = { vhost: string; message: number } & (
   | {
       /** Also a dead letter, or a delayed message that is due: `cause` is then the message from which it was made. */

@@ -3,7 +3,7 @@ import type { Cluster } from './index.js'
 export interface DevtoolsOptions {
   /** An element for the panel to fill. By default, the panel is docked at the bottom of the window. */
   target?: Element | undefined
-  /** The first view, such as `'groups'` or `'records?topic=orders'`. Default: `'play'`. */
+  /** The first view, such as `'groups'` or `'records?topic=orders'`. Default: Traffic of the protocol in use. */
   view?: string | undefined
   /** If false, the docked panel starts as a button, and loads on the first click. Default: true. */
   open?: boolean | undefined

@@ -13,7 +13,7 @@ export function mountDevtools(given, options = {}) {
   const { cluster } = checkCluster(given)
   const { target, view, open, lang } = checkOptions(cluster, options)
   const url = pageUrl(target ?? document.documentElement, { lang })
-  url.hash = `#/${view}`
+  url.hash = `#/${view ?? ''}`
 
   const place = target ?? document
   const element = document.createElement('tabmq-devtools')
@@ -51,12 +51,14 @@ export function mountDevtools(given, options = {}) {
 function checkOptions(cluster, options) {
   /** @type {import('./base/options.js').Rule<Element | undefined>} */
   const target = { check: (value) => value === undefined || value.nodeType === Node.ELEMENT_NODE, want: 'an element' }
+  /** @type {import('./base/options.js').Rule<string | undefined>} */
+  const view = { check: (value) => value === undefined || text.check(value), want: text.want }
   try {
     if (options && 'nodeType' in Object(options))
       throw new TabmqOptionError('options', 'must not be an element: pass it as { target }')
     // A selector that has matched nothing must not dock the panel.
     if (options?.target === null) throw new TabmqOptionError('target', 'must be an element, not null')
-    return check(options, { target, view: by(text, 'play'), open: by(flag, true), lang: oneOf('en', 'ko') })
+    return check(options, { target, view, open: by(flag, true), lang: oneOf('en', 'ko') })
   } catch (error) {
     // This bundle has its own copy of the error classes.
     throw Reflect.get(cluster, QUEUE_LINK).restored(flattened(error))

@@ -62,13 +62,15 @@ async function use(t, url) {
   await page.locator('tabmq-lab').scrollIntoViewIfNeeded()
   await page.frameLocator('tabmq-lab iframe').locator('[data-record]').first().waitFor()
   const panel = page.frameLocator('tabmq-devtools iframe')
+  await panel.locator('tabmq-traffic [data-clients]').waitFor()
+  await panel.locator('[data-entry=play]').click()
   await panel.locator('[name=message]').fill('pears')
   await page.keyboard.press('Enter')
   await panel.locator('[data-do=add-group]').click()
   await panel.locator('.pic-received').getByText('pears').waitFor()
-  await panel.locator('nav [href="#/rabbitmq"]').click()
+  await panel.locator('[data-switch=rabbitmq]').click()
   await panel.locator('[data-do=start-server]').click()
-  await panel.locator('[data-do=example]').waitFor()
+  await panel.locator('[data-do=add-queue]').waitFor()
 }
 
 /** @param {TestContext} t @param {string} folder @param {Record<string, string>} [headers] */

@@ -27,7 +27,7 @@ test('under a strict CSP, looking at each view changes nothing, and unmounting s
         await admin.listGroups(),
         await indexedDB.databases(),
         localStorage.length,
-        sessionStorage.length,
+        Object.keys(sessionStorage).filter((key) => !key.startsWith('tabmq.devtools.view')),
       ],
       [
         history.length,
@@ -39,16 +39,24 @@ test('under a strict CSP, looking at each view changes nothing, and unmounting s
     ])
   const before = await state()
   const panel = await app.evaluateHandle(({ cluster, mountDevtools }) => mountDevtools(new Proxy(cluster, {})))
+  await frame.locator('tabmq-traffic [data-clients]').getByText('invoices').waitFor()
+  await frame.locator('[data-entry=play]').click()
   await frame.locator('.pic-cell').waitFor()
   for (const view of ['rabbitmq', 'activemq']) {
-    await frame.locator(`nav [href="#/${view}"]`).click()
+    await frame.locator(`[data-switch=${view}]`).click()
     await frame.locator(`tabmq-${view} [data-do=start-server]`).waitFor()
   }
-  await frame.locator('.brand').click()
   await frame.locator('[data-entry=inspect]').click()
-  for (const view of 'topics groups transactions exchanges queues destinations charts network records'.split(' ')) {
-    await frame.locator(`.inspect-tabs [href="#/${view}"]`).click()
-    await frame.locator(`tabmq-${view} h1`).waitFor()
+  for (const [broker, views] of Object.entries({
+    activemq: ['destinations', 'traffic/activemq'],
+    rabbitmq: ['exchanges', 'queues', 'traffic/rabbitmq'],
+    kafka: ['topics', 'groups', 'network', 'transactions', 'charts', 'records'],
+  })) {
+    await frame.locator(`[data-switch=${broker}]`).click()
+    for (const view of views) {
+      await frame.locator(`.inspect-tabs [href="#/${view}"]`).last().click()
+      await frame.locator(`tabmq-${view.split('/')[0]} h1`).waitFor()
+    }
   }
   await frame.getByText('apples').waitFor()
   assert.deepEqual(await state(), before)
@@ -59,7 +67,7 @@ test('under a strict CSP, looking at each view changes nothing, and unmounting s
   })
   assert.ok(early.includes('topicCreated'), "the app's first listener still gets the earlier events")
 
-  await frame.locator('.brand').click()
+  await frame.locator('[data-entry=play]').click()
   await frame.locator('[name=message]').fill('pears')
   await page.keyboard.press('Enter')
   await frame.locator('.pic-cell', { hasText: 'pears' }).waitFor()
@@ -75,6 +83,41 @@ test('under a strict CSP, looking at each view changes nothing, and unmounting s
     })
   await becomes(members, [])
   await becomes(() => page.workers().length, 1)
+})
+
+testMore("the panel opens on the app's traffic, also if the app connects later or has run before", async (t) => {
+  const { page, frame } = await openSite(t)
+  const app = await openApp(page)
+  await app.evaluate(({ cluster, mountDevtools }) => void mountDevtools(cluster))
+  await frame.locator('[data-clients]').getByText('invoices').waitFor()
+  const client = await app.evaluateHandle(
+    async ({ cluster }, paths) => {
+      const [{ Client }, { webSocketFactory }] = await Promise.all(paths.map((path) => import(path)))
+      const client = new Client({
+        webSocketFactory: webSocketFactory(cluster),
+        connectHeaders: { 'client-id': 'till' },
+      })
+      await new Promise((onConnect) => Object.assign(client, { onConnect }).activate())
+      client.subscribe('/queue/bills', () => {})
+      client.publish({ destination: '/queue/bills', body: 'table 7' })
+      return client
+    },
+    ['/stompjs/index.js', '/sdk/amqp.js'],
+  )
+  await frame.locator('[data-clients] tr', { hasText: /till\s+consumes from the queue bills/ }).waitFor()
+  await frame.locator('tabmq-recent-messages').getByText('table 7').waitFor()
+
+  await app.evaluate(async ({ cluster, mountDevtools }) => {
+    mountDevtools(cluster).unmount()
+    sessionStorage.clear()
+    mountDevtools(cluster, { open: false })
+    // Its answer comes after the server has heard of the new panel.
+    await (await (await import('/sdk/amqp.js')).openQueues(cluster)).api('GET', '/api/overview')
+  })
+  await client.evaluate((client) => client.publish({ destination: '/queue/bills', body: 'table 9' }))
+  await page.click('.show')
+  await frame.locator('tabmq-recent-messages').getByText('table 9').waitFor()
+  assert.equal(await frame.getByText('table 7').count(), 0, 'unmounting has ended the recording')
 })
 
 testMore('a joined tab can open, resize, hide and replace the panel, which ends with the cluster', async (t) => {
@@ -142,7 +185,7 @@ testMore("the panel uses the app's queues, and closes only its own connections",
   await frame.locator('tabmq-rabbitmq').getByText('emails').first().waitFor()
   assert.deepEqual([await get('definitions'), await get('connections')], [definitions, []])
   for (const [at, view] of ['rabbitmq', 'activemq'].entries()) {
-    await frame.locator(`.product-tabs [href="#/${view}"]`).click()
+    await frame.locator(`[data-switch=${view}]`).click()
     await frame.locator(`tabmq-${view} [name=message]`).fill('welcome')
     await page.keyboard.press('Enter')
     await becomes(async () => (await get('queues/%2F/emails')).messages, at + 1)
@@ -163,7 +206,7 @@ testMore(
         return /** @type {HTMLElement} */ (frame.contentDocument.querySelector(stage))
       }
       for (const stage of ['html', '[data-mode]', 'tabmq-shell', '.view', '.view h1']) {
-        for (const view of ['play', 'records', 'queues']) {
+        for (const view of [undefined, 'play', 'records', 'queues']) {
           const { unmount } = mountDevtools(cluster, { view })
           await reach(stage)
           unmount()
@@ -175,10 +218,10 @@ testMore(
         await other.close()
       }
       // The click's update is still pending when the frame goes.
-      const { unmount } = mountDevtools(cluster)
+      const { unmount } = mountDevtools(cluster, { view: 'play' })
       ;(await reach('[data-do=new-topic]')).click()
       unmount()
-      mountDevtools(cluster)
+      mountDevtools(cluster, { view: 'play' })
       ;(await reach('[data-do=add-group]')).click()
       await cluster.close()
     })

@@ -106,11 +106,13 @@ testByName('an element shows every view, and follows links that reload its page'
       'transactions',
       'charts',
     ],
-    ...['network', 'code', 'share', 'rabbitmq', 'exchanges', 'queues', 'activemq', 'destinations'],
+    ...['network', 'traffic', 'code', 'rabbitmq', 'exchanges', 'queues', 'activemq', 'destinations'],
   ]
   for (const view of views) {
     await page.locator('tabmq-cluster').evaluate((element, view) => element.setAttribute('view', view), view)
     await frame.locator(`main > tabmq-${view.replace(/^lessons.*/, 'learn')} h1`).waitFor()
     if (view.endsWith('mq')) await frame.locator('.qp-consumer.running').first().waitFor()
   }
+  await page.locator('tabmq-cluster').evaluate((element) => element.setAttribute('view', 'share'))
+  await frame.locator('dialog tabmq-share').waitFor()
 })

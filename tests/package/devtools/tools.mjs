@@ -7,7 +7,11 @@ export const CSP = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'"
 /** @param {import('node:test').TestContext} t */
 export async function openSite(t, csp = `${CSP}; worker-src 'self' blob:`) {
   const site = await serve({
-    mounts: { '/sdk/': fromRoot('dist/sdk'), '/': fromRoot('tests/support/pages') },
+    mounts: {
+      '/sdk/': fromRoot('dist/sdk'),
+      '/stompjs/': fromRoot('node_modules/@stomp/stompjs/esm6'),
+      '/': fromRoot('tests/support/pages'),
+    },
     headers: (url) => (url.endsWith('.html') ? { 'content-security-policy': csp } : {}),
   })
   defer(t, () => site.close())

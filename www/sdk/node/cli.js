@@ -50,7 +50,7 @@ const HELP = `A Kafka-compatible cluster on this machine. Without --data-dir its
     --tls-cert FILE    all ports speak TLS, with this certificate (PEM)
     --tls-key FILE     and this key
     --control-port P   an HTTP API for tests: reset, snapshots, crashes and errors on demand; only this machine reaches it
-    --ui               serves a page on the cluster: its topics, records, groups and brokers
+    --ui               serves a page with your app's traffic, and the cluster's topics and queues
     --load FILE        begins with the topics, groups and queues of a snapshot, or of a cluster that the page has exported
     --version          prints the version
     --help             prints this

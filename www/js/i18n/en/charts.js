@@ -5,7 +5,7 @@ export default {
   'charts.aSecond': '{value}/s',
   'charts.records': 'Records',
   'charts.records.committed': 'committed',
-  'charts.queues': 'Messages of queues',
+  'charts.queues': 'Queue messages',
   'charts.queues.published': 'published',
   'charts.queues.delivered': 'delivered',
   'charts.bytes': 'Bytes',

@@ -18,8 +18,8 @@ export async function brokerInUse() {
 }
 
 /**
- * Goes to the Traffic of another broker if the app begins to use that one. It ends when the shown broker has traffic, and
- * when the user clicks or types in the page.
+ * Goes to the Traffic of another broker if the app begins to use that one. It ends when a client of the queues has
+ * traffic, and when the user clicks or types in the page.
  */
 export function followApp() {
   const ended = new AbortController()
@@ -29,13 +29,16 @@ export function followApp() {
   host?.signal.addEventListener('abort', stop, { signal })
   let { hash } = location
   const isWanted = () => !signal.aborted && location.hash === hash
+  let kafkaBefore = NOTHING
   async function look() {
     const found = isWanted() && (await signs())
     if (!found || !isWanted()) return stop()
     const best = bestOf(found)
-    const isBetter = found[best] > found[broker()] || (found[best] === ACTIVE && broker() === 'kafka')
-    if (isBetter && best !== broker()) location.replace((hash = `#/${pathOf('traffic', best)}`))
-    if (found[best] === ACTIVE) stop()
+    // Kafka's traffic that has begun together with that of a queue's client is that of a stream.
+    const shown = broker() === 'kafka' ? Math.min(kafkaBefore, found.kafka) : found[broker()]
+    kafkaBefore = found.kafka
+    if (best !== broker() && found[best] > shown) location.replace((hash = `#/${pathOf('traffic', best)}`))
+    if (broker() !== 'kafka' && found[broker()] === ACTIVE) stop()
     else setTimeout(look, EVERY_MS)
   }
   setTimeout(look, EVERY_MS)

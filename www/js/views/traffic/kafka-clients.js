@@ -12,7 +12,6 @@ import { readersOf } from '../topics/facts.js'
  * @typedef {Omit<Row, 'rate' | 'activity'> & { kind: 'writes' | 'reads' | 'waits', topic: string, counts: [string, number][] }} Found
  */
 
-const EVERY_MS = 1000
 /** The most client ids that are named beside a group. */
 const MEMBERS_MAX = 3
 /** The queue server reads topics for the consumers of its streams, which RabbitMQ's Traffic names. */
@@ -33,7 +32,8 @@ export class KafkaClients {
       changed()
     }
     this.#sample()
-    return app.store.every(EVERY_MS, sample)
+    // With each sample of the lags, so that a topic's total and its groups' figures are of one moment.
+    return app.store.watch(['lags'], sample)
   }
 
   instead = () => ''

@@ -1,0 +1,193 @@
+// Traffic, in the page of `cluster.ui()`, beside apps that use amqplib, stompjs and kafkajs.
+import assert from 'node:assert/strict'
+import amqplib from 'amqplib'
+import { openQueues } from '../../../dist/sdk/amqp.node.js'
+import { over, stompjs } from '../../package/stomp/tools.mjs'
+import { openChromium, until } from '../../support/browser.mjs'
+import { defer, kafkajs, open } from '../../support/node.mjs'
+import { becomes, goTo, ready, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
+
+/** @typedef {import('playwright-core').Page} Page */
+
+/** @param {import('node:test').TestContext} t */
+async function start(t) {
+  const cluster = await open(t, { brokers: 1, config: { 'group.initial.rebalance.delay.ms': 0 } })
+  const addresses = await cluster.listen({ port: 0, amqpPort: 0, stompWsPort: 0 })
+  const url = await cluster.ui()
+  async function openPage() {
+    const page = await (await openChromium(t)).open(`${url}&lang=en`)
+    await ready(page)
+    return page
+  }
+  /** @param {string} [name] */
+  async function amqp(name) {
+    const clientProperties = name ? { connection_name: name } : {}
+    const connection = await amqplib.connect(String(addresses.amqpUrl), { noDelay: true, clientProperties })
+    connection.on('error', () => {})
+    defer(t, () => connection.close().catch(() => {}))
+    return Object.assign(await connection.createConfirmChannel(), { end: () => connection.close() })
+  }
+  return { cluster, addresses, openPage, amqp }
+}
+
+/** Repeats until the returned function is called. @param {import('node:test').TestContext} t @param {() => Promise<unknown>} send */
+function keepSending(t, send) {
+  let isOn = true
+  const done = (async () => {
+    while (isOn) await send().then(() => new Promise((resolve) => setTimeout(resolve, 50)))
+  })()
+  const stop = () => ((isOn = false), done)
+  defer(t, stop)
+  return stop
+}
+
+/** Each row of the clients as "client and activity | total | backlog". @param {Page} page */
+const clientsOf = (page) =>
+  page
+    .locator('[data-clients] tbody tr')
+    .evaluateAll((rows) =>
+      rows.map(({ children: [client, , total, backlog] }) =>
+        [client, total, backlog].map((cell) => cell.textContent.replace(/\s+/g, ' ').trim()).join(' | '),
+      ),
+    )
+
+const ABOVE_ZERO = /^(?!0(\.0)?\/s)[\d.,]+\/s$/
+/** @param {string} client */
+const rateOf = (client) => `[data-clients] tr:has-text("${client}") [data-figure=rate]`
+/** @param {Page} page @param {string} text */
+const messageOf = (page, text) => page.locator('tabmq-recent-messages .virtual-row', { hasText: text }).first()
+
+test('the page opens on what an amqplib app has done, and follows it', async (t) => {
+  const { cluster, openPage, amqp } = await start(t)
+  const [shop, invoices, script] = await Promise.all([amqp('<b>shop</b>'), amqp('invoice-service'), amqp()])
+  for (const queue of ['orders', 'audit']) await shop.assertQueue(queue)
+  await shop.bindQueue('orders', 'amq.topic', 'order.*')
+  await invoices.prefetch(1)
+  let isStuck = false
+  await invoices.consume('orders', (message) => {
+    isStuck ||= String(message?.content) === 'stuck'
+    if (message && !isStuck) invoices.ack(message)
+  })
+  for (const text of ['apples', 'stuck', 'pears']) shop.publish('amq.topic', 'order.new', Buffer.from(text))
+  shop.publish('amq.topic', 'typo', Buffer.from('plums'))
+  script.sendToQueue('audit', Buffer.from('note'))
+  await Promise.all([shop.waitForConfirms(), script.waitForConfirms()])
+  await script.end()
+
+  const page = await openPage()
+  await page.waitForURL(/#\/traffic\/rabbitmq$/)
+  await becomes(
+    () => clientsOf(page),
+    [
+      '<b>shop</b> publishes to the exchange amq.topic 1 unroutable | 4 | –',
+      'Closed connections publishes to the queue audit | 1 | –',
+      'invoice-service consumes from the queue orders 1 unacked | 2 | 1',
+      'No consumer for the queue audit | – | 1',
+    ],
+  )
+  await messageOf(page, 'plums').getByText('unroutable').waitFor()
+  await messageOf(page, 'apples').click()
+  await says(page, '[data-history] [data-step=acked]', /invoice-service/)
+  assert.deepEqual(await violations(page), [])
+
+  const stop = keepSending(t, async () => {
+    shop.sendToQueue('audit', Buffer.from('tick'))
+    await shop.waitForConfirms()
+  })
+  await says(page, rateOf('shop</b> publishes to the queue'), ABOVE_ZERO)
+  await says(page, '[data-chart=traffic] .figure b', ABOVE_ZERO)
+  await goTo(page, 'charts')
+  await says(page, '[data-chart=queues] .figure b', ABOVE_ZERO)
+  assert.equal(await page.locator('[data-chart=records]').count(), 0, 'no chart says 0 records a second')
+  await stop()
+
+  await goTo(page, 'traffic/rabbitmq')
+  await (await openQueues(cluster)).kill()
+  await says(page, '[data-clients] h2', /last known/)
+})
+
+testMore('an open page moves to the protocol of an app that connects later, until the user clicks', async (t) => {
+  const { addresses, openPage, amqp } = await start(t)
+  const [page, chosen] = [await openPage(), await openPage()]
+  for (const one of [page, chosen]) await says(one, '[data-clients]', /No Kafka client has written or read/)
+  await chosen.click('.inspect-tabs a[href="#/traffic"]')
+  await page.bringToFront()
+
+  const { client } = await stompjs(t, {
+    ...over(String(addresses.stompWsUrl)),
+    connectHeaders: { 'client-id': 'till' },
+  })
+  client.subscribe('/topic/prices', (message) => message.ack(), { ack: 'client-individual' })
+  client.publish({ destination: '/topic/prices', body: 'cake costs 4' })
+  client.publish({ destination: '/topic/news', body: 'nobody listens' })
+  client.publish({ destination: '/queue/bills', body: 'table 7' })
+  await page.waitForURL(/#\/traffic\/activemq$/)
+  const rows = [
+    'till sends to the topic prices | 1 | –',
+    'till sends to the topic news 1 without a subscriber | 1 | –',
+    'till sends to the queue bills | 1 | –',
+    'till consumes from the topic prices | 1 | 0',
+    'No consumer for the queue bills | – | 1',
+  ]
+  await becomes(() => clientsOf(page), rows)
+  await messageOf(page, 'cake costs 4').getByText('acked').waitFor()
+
+  await amqp('idle')
+  await goTo(page, 'traffic/rabbitmq')
+  await becomes(() => clientsOf(page), ['idle is connected, and has no messages yet | – | –'])
+  assert.match(chosen.url(), /#\/traffic$/)
+})
+
+testMore('the page opens on the groups and records of a kafkajs app', async (t) => {
+  const { addresses, openPage } = await start(t)
+  const kafka = kafkajs(addresses, { clientId: 'invoice-service' })
+  const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 })]
+  defer(t, () => Promise.all([producer.disconnect(), consumer.disconnect()]))
+  await Promise.all([producer.connect(), consumer.connect()])
+  const send = (/** @type {string} */ value) => producer.send({ topic: 'orders', messages: [{ value }] })
+  await send('apples')
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({ eachMessage: async () => {} })
+
+  const page = await openPage()
+  await page.waitForURL(/#\/traffic$/)
+  const rows = (/** @type {number} */ written, /** @type {string} */ member) => [
+    `Producers write to the topic orders | ${written} | –`,
+    `billing reads the topic orders ${member}`,
+  ]
+  await becomes(() => clientsOf(page), rows(1, 'invoice-service | 1 | 0'))
+  await messageOf(page, 'apples').waitFor()
+  let count = 1
+  const stop = keepSending(t, () => send(`order ${++count}`))
+  for (const client of ['Producers', 'billing']) await says(page, rateOf(client), ABOVE_ZERO)
+  await stop()
+  await becomes(() => clientsOf(page), rows(count, `invoice-service | ${count} | 0`))
+  await consumer.disconnect()
+  await send('pears')
+  await becomes(() => clientsOf(page), rows(count + 1, `no members | ${count} | 1`))
+  assert.deepEqual(await violations(page), [])
+})
+
+testMore('the list has the newest messages after a flood, and a history says where the server restarted', async (t) => {
+  const { cluster, openPage, amqp } = await start(t)
+  const shop = await amqp('shop')
+  await shop.assertQueue('orders')
+  const page = await openPage()
+  for (let n = 1; n <= 6000; n++) shop.publish('amq.direct', 'nowhere', Buffer.from(`flood ${n}`))
+  shop.sendToQueue('orders', Buffer.from('apples'), { persistent: true })
+  await shop.waitForConfirms()
+  await messageOf(page, 'apples').waitFor()
+  await messageOf(page, 'flood 6000').waitFor()
+  await says(page, 'tabmq-recent-messages h2', /1,000/)
+  await until('every message counts', async () => /6,000 unroutable \| 6,000/.test((await clientsOf(page))[0]))
+
+  const queues = await openQueues(cluster)
+  await queues.kill()
+  await queues.start()
+  const cook = await amqp('cook')
+  await cook.consume('orders', (message) => message && cook.ack(message))
+  await messageOf(page, 'apples').getByText('acked').waitFor()
+  await messageOf(page, 'apples').click()
+  await says(page, '[data-history]', /shop published it.*The queue server stopped.*to cook/)
+})
