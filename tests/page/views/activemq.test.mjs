@@ -87,7 +87,7 @@ testMore(
     await says(page, '.qp-ended', /No subscription/)
     assert.equal(await focused(page), 'screen')
     await send(page, { properties: 'level=1' }, 'sunny')
-    await says(page, '[data-node="exchange:cafe.news"] .qp-note', /./)
+    await says(page, SENTENCE, /sunny/)
     await choose(page, 'screen', 'start')
     await running(page, 3)
     await holds(page, 'screen', [])
@@ -195,7 +195,7 @@ testMore(
     assert.doesNotMatch(await page.textContent('main'), /Advisory/)
     await choose(page, 'Consumer.A.VirtualTopic.Sales', 'delete')
     await says(page, '.toast', /has a consumer in another program/)
-    await goTo(page, 'destinations')
+    await goTo(page, 'subscriptions')
     await becomes(() => rows(page, 'subscribers'), ['shop | not durable | shop | price.> | 0 | 2 | 2'])
   },
 )

@@ -126,12 +126,12 @@ export class Clients {
     try {
       const changing = this.#change(client, setup)
       // A reload must find what the picture already shows.
-      this.#save()
+      this.save()
       await changing
     } catch (error) {
       if (before) this.#assign(client, before).end(before.running ? 'stopped' : 'crashed')
       else this.#drop(client)
-      this.#save()
+      this.save()
       this.#resume()
       throw error
     }
@@ -141,7 +141,7 @@ export class Clients {
   async remove(client) {
     await this.runHere()
     this.#drop(client)
-    this.#save()
+    this.save()
   }
 
   /** Notes that ActiveMQ's Play has made or deleted destinations. @param {Destination[]} changed @param {boolean} exist */
@@ -150,7 +150,7 @@ export class Clients {
     const keys = new Set(changed.map(({ kind, name }) => `${kind}/${name}`))
     const others = this.destinations.filter(({ kind, name }) => !keys.has(`${kind}/${name}`))
     this.destinations = exist ? [...others, ...changed] : others
-    this.#save()
+    this.save()
   }
 
   /** RabbitMQ: removes the clients and bindings whose queue or exchange is gone. @param {string} vhost */
@@ -171,7 +171,7 @@ export class Clients {
       await this.runHere()
       if (isGone(setup)) this.#drop(client)
       else this.#assign(client, { ...setup, bindings: bindings.filter(hasExchange) })
-      this.#save()
+      this.save()
     }
   }
 
@@ -271,7 +271,7 @@ export class Clients {
     changes.changed()
   }
 
-  #save() {
+  save() {
     if (this.isElsewhere) return
     const entries = this.all.map(({ vhost, setup }) => ({ vhost, ...setup }))
     this.isNew = false

@@ -1,6 +1,7 @@
 // Reads what the user has built for RabbitMQ's or ActiveMQ's clients as setups (types.d.ts), and builds a setup.
 import { app } from '../app.js'
 import { clientsOf } from './clients.js'
+import { Consumer } from './consumer.js'
 import { formsOf } from './forms.js'
 import { VHOST, destinationsOf, stompName } from './jms/destination.js'
 import { withoutOtherBrokers } from './scenes.js'
@@ -160,13 +161,14 @@ export async function apply(broker, given, { replace = false } = {}) {
   forms.changed()
   // One after the other, so that consumers take turns in this order, and are there before the first message.
   for (const consumer of setup.consumers) {
-    // A durable subscription begins with its first connection.
-    if ('from' in consumer && consumer.durable && !consumer.running)
-      await clients.put(vhost, { ...consumer, ack: 'manual', running: true })
     await clients.put(vhost, consumer)
+    if (!('from' in consumer) || !consumer.durable || consumer.running) continue
+    // A durable subscription begins with its first connection.
+    const first = new Consumer(broker, vhost, { ...consumer, ack: 'manual' })
+    await first.connect().finally(() => first.end('crashed'))
   }
   for (const producer of setup.producers) await clients.put(vhost, producer)
-  await clients.setDestinations([], true)
+  clients.save()
 }
 
 /** @param {Setups['rabbitmq']} setup @param {boolean} replace */
