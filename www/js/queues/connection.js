@@ -10,7 +10,7 @@ import { path, server } from './server.js'
  */
 
 /** The page has a user of its own, so that it depends on nobody's password and changes nobody's permissions. */
-export const USER = 'tabmq-page'
+const USER = 'tabmq-page'
 const PASSWORD = crypto.getRandomValues(new Uint32Array(4)).join('')
 const LOGINS_MAX = 4
 const [TRANSIENT, PERSISTENT] = [1, 2]

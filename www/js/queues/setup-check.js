@@ -28,7 +28,7 @@ export const LIMITS = {
   everyMs: 3_600_000,
   delayMs: 86_400_000,
 }
-export const DEFAULT_VHOST = 'play'
+const DEFAULT_VHOST = 'play'
 /** Headers that STOMP itself needs. */
 export const RESERVED_PROPERTIES = ['destination', 'receipt', 'transaction', 'content-length']
 const PLACE_CHARS_MAX = 120
