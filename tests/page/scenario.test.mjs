@@ -146,7 +146,9 @@ test('what the page does not know is named, and users are never taken from a lin
 
 test('a scenario that could overload the tab is heavy, and its load can be left stopped', () => {
   const list = (count, make) => Array.from({ length: count }, (_, n) => make(n))
+  const echo = { name: 'echo', queue: null, reply: '{body}'.repeat(1000) }
   const loads = [
+    { rabbitmq: [{ consumers: [echo], producers: [{ name: 'p', message: { text: 'x'.repeat(10_000) } }] }] },
     { generators: [{ rate: 1_000_000 }] },
     { generators: [{ rate: 1, size: 900_000 }] },
     { members: list(17, (n) => ({ topics: ['t'], clientId: `m${n}` })) },

@@ -27,6 +27,17 @@ export function isHeavy({ topics, rabbitmq, activemq, ...kafka }) {
       setup.producers.map(({ everyMs, running }) => (running ? 1000 / everyMs : 0)),
       Number,
     )
+  /** A reply may repeat the request's body many times. @param {(typeof setups)[number]} setup */
+  const bytesOf = ({ producers, consumers }) =>
+    sum(
+      producers.map(({ everyMs, running, message }) => (running ? (1000 / everyMs) * message.text.length : 0)),
+      Number,
+    ) *
+    (1 +
+      sum(
+        consumers.map(({ reply }) => (reply ?? '').split('{body}').length - 1),
+        Number,
+      ))
   const definitions =
     sum(rabbitmq, ({ definitions }) => 10 + sum(Object.values(definitions), (list) => list.length)) +
     sum(activemq, (setup) => setup.queues.length + setup.topics.length)
@@ -37,7 +48,7 @@ export function isHeavy({ topics, rabbitmq, activemq, ...kafka }) {
     definitions > DEFINITIONS_MAX ||
     running(kafka.members).length + sum(generators, (one) => one.producers) > LIGHT_LOAD.workers ||
     sum(generators, ({ rate }) => rate) > LIGHT_LOAD.recordsPerSecond ||
-    sum(generators, ({ rate, size }) => rate * size) > LIGHT_LOAD.bytesPerSecond ||
+    sum(generators, ({ rate, size }) => rate * size) + sum(setups, bytesOf) > LIGHT_LOAD.bytesPerSecond ||
     producers.length + sum(setups, (one) => one.consumers.length + one.producers.length) > PAGE_CLIENTS_MAX ||
     sum(producers, ({ intervalMs }) => 1000 / intervalMs) + sum(setups, rateOf) > PAGE_MESSAGES_PER_SECOND_MAX ||
     sum(setups, rateOf) * queues > COPIES_PER_SECOND_MAX

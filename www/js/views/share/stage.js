@@ -48,8 +48,10 @@ export async function present(broker, signal) {
 
 /** @param {AbortSignal} signal */
 async function topicsWithConfigs(signal) {
+  // The queue server creates such a topic for a stream, which is in RabbitMQ's setup.
+  const names = app.store.userTopics().filter((topic) => !topic.startsWith('amq.stream.'))
   /** @type {Scenario['topics']} */
-  const topics = app.store.userTopics().map((topic) => {
+  const topics = names.map((topic) => {
     const partitions = app.store.sources.partitions(topic)
     return { topic, partitions: partitions.length, replicas: partitions[0].replicas.length, configs: {} }
   })
