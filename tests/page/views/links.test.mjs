@@ -202,6 +202,20 @@ testMore(
   },
 )
 
+testMore("a link keeps streams, RabbitMQ's queues in / and an empty canvas as they are", async (t) => {
+  const site = await startSite(t)
+  const queue = (name, type) => ({ name, arguments: { 'x-queue-type': type } })
+  const rabbitmq = [
+    { vhost: 'blank' },
+    { vhost: '/', definitions: { queues: [queue('invoices', 'quorum')] } },
+    { vhost: 'logs', definitions: { queues: [queue('audit', 'stream')] } },
+  ]
+  const page = await (await openChromium(t)).open(linkTo(site, { broker: 'rabbitmq', rabbitmq }))
+  await linkIsOpen(page)
+  await becomes(() => page.inputValue('[name=vhost]'), 'blank')
+  assert.deepEqual(scenarioIn(await linkMadeIn(page)), scenarioOf({ broker: 'rabbitmq', rabbitmq }))
+})
+
 testMore('each preset loads, and none deletes anything without asking', { timeout: 280_000 }, async (t) => {
   const page = await openPage(await openChromium(t), await startSite(t), { view: 'play' })
   const shows = async (hint) => becomes(async () => (await page.textContent('[data-sentence]')).trim(), hint)

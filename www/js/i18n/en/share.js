@@ -75,7 +75,7 @@ export default {
   'share.importNew': 'Import into a new cluster',
   'share.importedNew': 'Imported {name} into the new cluster {cluster}.',
   'share.leftOut':
-    'A setup does not include messages, offsets, users, passwords, broker and group configs, or the clients and temporary queues of other programs.',
+    'A setup does not include messages, offsets, users, passwords, broker and group configs, empty virtual hosts, or the clients and temporary queues of other programs.',
   'share.address': 'Link to this setup',
   'share.copied': 'The link is on your clipboard.',
   'share.notCopied': 'The browser did not allow copying. Copy the link from the field.',
@@ -99,7 +99,7 @@ export default {
   'share.scenario.replicas': 'Its topics have too many partitions. A cluster holds at most {max} replicas.',
   'share.heavy': 'This setup is large or busy, and may slow down your browser.',
   'share.applyStopped': 'Open it with its clients stopped',
-  'share.continue': 'Continue',
+  'share.tryAgain': 'Try again',
   'share.inMemory': 'This tab’s cluster is only in memory, and would be lost if the setup opened here.',
   'share.newTab': 'Open it in a new tab',
   'share.visiting': 'This shared setup runs in a cluster of its own, so your data is untouched.',

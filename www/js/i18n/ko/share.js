@@ -72,7 +72,7 @@ export default {
   'share.importNew': '새 클러스터로 가져오기',
   'share.importedNew': '{name} 파일을 새 클러스터 {cluster}{으로/로} 가져왔습니다.',
   'share.leftOut':
-    '메시지, 오프셋, 사용자, 비밀번호, 브로커와 그룹의 설정, 다른 프로그램의 클라이언트와 임시 큐는 구성에 들어가지 않습니다.',
+    '메시지, 오프셋, 사용자, 비밀번호, 브로커와 그룹의 설정, 빈 가상 호스트, 다른 프로그램의 클라이언트와 임시 큐는 구성에 들어가지 않습니다.',
   'share.address': '이 구성의 링크',
   'share.copied': '링크를 클립보드에 복사했습니다.',
   'share.notCopied': '브라우저가 복사를 허용하지 않았습니다. 입력란에서 링크를 직접 복사하세요.',
@@ -96,7 +96,7 @@ export default {
   'share.scenario.replicas': '토픽의 파티션이 너무 많습니다. 클러스터에는 레플리카를 {max}개까지 둘 수 있습니다.',
   'share.heavy': '구성이 크거나 부하가 높아 브라우저가 느려질 수 있습니다.',
   'share.applyStopped': '클라이언트를 중지한 채로 열기',
-  'share.continue': '계속',
+  'share.tryAgain': '다시 시도',
   'share.inMemory': '이 탭의 클러스터는 메모리에만 있어서, 구성을 여기서 열면 사라집니다.',
   'share.newTab': '새 탭에서 열기',
   'share.visiting': '공유받은 구성은 별도의 클러스터에서 실행되므로 내 데이터는 그대로입니다.',

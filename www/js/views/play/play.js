@@ -141,7 +141,7 @@ class Play extends View {
     const isMissing = topic && this.param && this.param !== topic && !app.store.model.topics.has(this.param)
     const subject = this.#subject ?? (isMissing ? { kind: 'missing', topic: this.param } : null)
     const isMoving = this.#subject?.kind === 'message' && this.#subject.message.stage !== 'copied'
-    return html`<h1 class="hidden">${t('nav.play')}</h1>
+    return html`${this.matches('main > *') ? html`<h1 class="hidden">${t('nav.play')}</h1>` : ''}
       <tabmq-picture
         ?data-arrived=${scene.clients.some(({ received }) => received?.length)}
         .scene=${scene}

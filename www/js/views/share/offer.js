@@ -120,7 +120,7 @@ function build(scenario, unknown) {
     html`${asksFirst ? html`<p data-heavy>${t('share.heavy')}</p>` : ''}
       <div class="row">
         ${asksFirst ? button('apply-stopped', t('share.applyStopped'), withClientsStopped(scenario), 'primary') : ''}
-        ${button('apply', t(hasStarted && !asksFirst ? 'share.continue' : 'share.apply'), scenario)}
+        ${button('apply', t(hasStarted && !asksFirst ? 'share.tryAgain' : 'share.apply'), scenario)}
       </div>`
   const own = show(
     () => t('share.carried'),

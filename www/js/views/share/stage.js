@@ -18,7 +18,6 @@ const queueSetups = () => import('../../queues/setup.js')
 export async function present(broker, signal) {
   const { store, source } = app
   const topics = await topicsWithConfigs(signal)
-  const setups = source.can('queues') ? await queueSetups() : null
   const tabs = [describe(), ...saved.others()]
   /** @template Spec @param {{ spec: Spec, isRunning: boolean }} client */
   const inScenario = ({ spec, isRunning }) => ({ ...spec, running: isRunning })
@@ -41,9 +40,27 @@ export async function present(broker, signal) {
       .brokers()
       .filter(isDown)
       .map(({ id }) => id),
-    rabbitmq: (await setups?.describe('rabbitmq')) ?? [],
-    activemq: (await setups?.describe('activemq')) ?? [],
+    ...(source.can('queues') ? await describeQueues(broker) : { rabbitmq: [], activemq: [] }),
   }
+}
+
+/** The shown broker has a setup even if it is empty, so that a link opens on the same. @param {Scenario['broker']} broker */
+async function describeQueues(broker) {
+  const [{ describe }, { formsOf }, { checkSetup }] = await Promise.all([
+    queueSetups(),
+    import('../../queues/forms.js'),
+    import('../../queues/setup-check.js'),
+  ])
+  const rabbitmq = await describe('rabbitmq')
+  const { vhost } = formsOf('rabbitmq')
+  if (broker === 'rabbitmq' && vhost && rabbitmq[0]?.vhost !== vhost)
+    rabbitmq.unshift(checkSetup('rabbitmq', { vhost }))
+  // Both brokers see the queues of `/`. RabbitMQ's Play would hide one that came as a part of ActiveMQ's setup.
+  const shared = new Set(rabbitmq.find((one) => one.vhost === '/')?.definitions.queues.map(({ name }) => name))
+  const [all = checkSetup('activemq', {})] = await describe('activemq')
+  const own = { ...all, queues: all.queues.filter((name) => !shared.has(name)) }
+  const isEmpty = [own.queues, own.topics, own.consumers, own.producers].every((list) => list.length === 0)
+  return { rabbitmq, activemq: isEmpty && broker !== 'activemq' ? [] : [own] }
 }
 
 /** @param {AbortSignal} signal */
