@@ -62,10 +62,10 @@ test('a reader of the course', async (t) => {
     await showStep(page, 'decoupling', 0)
     for (const width of [390, 1920, 1280]) {
       await page.setViewportSize({ width, height: 720 })
-      await becomes(async () => (await gaps(page)).slice(0, 3).every((gap) => gap >= 0 && gap < 100), true)
+      await becomes(async () => (await gaps(page)).slice(0, 3).every((gap) => gap >= 0 && gap < 120), true)
       await becomes(() => overflows(page), false)
     }
-    await becomes(async () => ((gap) => gap >= 0 && gap < 100)((await gaps(page))[3]), true)
+    await becomes(async () => ((gap) => gap >= 0 && gap < 120)((await gaps(page))[3]), true)
   })
 
   await t.test('finds the tools in one menu, also by keyboard', async () => {

@@ -36,16 +36,20 @@ export async function showMessage(session, ref) {
 
 /** @param {Session} session @param {Fact} fact */
 function stepOf(session, fact) {
+  const { run } = session
   const explain = (/** @type {Event} */ { target }) => {
     ;/** @type {Element} */ (target).closest('dialog')?.close()
-    session.select({ kind: 'fact', id: fact.id })
+    // The browser's Back may have opened another run behind the dialog.
+    if (session.run === run) session.select({ kind: 'fact', id: fact.id })
   }
   return {
     time: seconds(fact.at),
     kind: fact.step ?? fact.kind,
     isBad: factWords(fact).tone === 'bad',
-    text: html`${sentence(fact)}
-      <button type="button" class="small quiet" data-fact=${fact.id} @click=${explain}>${t('lab.why')}</button>`,
+    text: html`<span class="lab-step"
+      >${sentence(fact)}
+      <button type="button" class="small quiet" data-fact=${fact.id} @click=${explain}>${t('lab.why')}</button></span
+    >`,
   }
 }
 
