@@ -201,7 +201,7 @@ testMore('a teacher', async (t) => {
       assert.equal(await page.isVisible('[data-entry=learn]'), false)
       assert.ok((await size()) > usual)
       await page.click('[data-do=next]')
-      await page.waitForSelector('.lesson:not(:has(.lesson-verdict))')
+      await shows(page, isRefused ? 1 : 0)
       await fromMenu(page, '[data-do=link]')
       await page.keyboard.press('Escape')
       await page.waitForSelector('dialog', { state: 'detached' })

@@ -7,7 +7,7 @@ export default {
   'lesson.message.properties': '속성',
   'lesson.message.until': '실행의 시계로 {time}까지의 이력입니다.',
   'lesson.message.tombstone': '이 레코드는 툼스톤이어서 값이 없습니다.',
-  'lesson.message.foreign': '실험실의 프로듀서가 쓴 레코드가 아니어서 값은 보여 주지 않습니다.',
+  'lesson.message.foreign': '자유 실험의 프로듀서가 쓴 레코드가 아니어서 값은 보여 주지 않습니다.',
   'editor.lead':
     '이 수업을 고쳐서 나만의 수업으로 만드세요. 클러스터가 먼저 실행해 보고 맞지 않는 곳을 알려 줍니다. 초안은 이 브라우저에 보관됩니다.',
   'editor.try': '수업 해 보기',
