@@ -4,7 +4,7 @@ import { headline } from '../../../www/js/state/ledger/headline.js'
 import { Spans } from '../../../www/js/state/ledger/spans.js'
 import { MOTION, openChromium, startSite, until } from '../../support/browser.mjs'
 import { open as openInNode, tabmq } from '../../support/node.mjs'
-import { becomes, goTo, openPage, ready, says, violations } from '../../support/page.mjs'
+import { becomes, closeDialogs, goTo, openPage, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 const figure = (row, name) => `.ledger [data-row="${row}"] [data-figure=${name}]`
@@ -97,7 +97,7 @@ testMore('a message is seen in its order: chip, cell, copies, chip, arrival', as
 
   await t.test('a failed send keeps the text and says why', async () => {
     await send(page, 'x'.repeat(1_100_000))
-    await says(page, '[data-note=send]', /^The send has failed\. .*(large|bytes)/i)
+    await says(page, '[data-note=send]', /^The send failed\. .*(large|bytes)/i)
     assert.equal((await page.inputValue('[name=message]')).length, 1_100_000)
   })
 
@@ -138,10 +138,10 @@ testMore("the demo leaves the user's message in sight, and its clients can be co
   const steps = () => page.$$eval('[data-step]', (all) => [...new Set(all.map((one) => one.dataset.step))].sort())
   const whole = ['acked', 'appended', 'committed', 'copied', 'delivered', 'sent', 'watermark']
   await becomes(steps, whole)
-  await page.click('text=Show its key and value')
-  await page.waitForSelector('tabmq-record')
-  await page.goBack()
-  await page.click('.play-record [aria-label=Close]')
+  await closeDialogs(page)
+  await page.locator('.pic-received .own button').first().click()
+  await says(page, 'dialog tabmq-record', /mine/)
+  await closeDialogs(page)
 
   await act(page, 'readers/reader-1', 'stop')
   await says(page, SENTENCE, /group readers is empty/)

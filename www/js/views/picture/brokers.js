@@ -153,7 +153,7 @@ function lane(drawing, known, { broker, start, end, cells, segments }) {
 }
 
 /** @param {Drawing} drawing @param {Partition} known @param {Cell} cell @param {unknown} place */
-function cellOf({ has, picks, selection }, { topic, partition }, cell, place, kind = '') {
+function cellOf({ has, selection }, { topic, partition }, cell, place, kind = '') {
   const { offset, state, record, number, key, label, isOwn, mark, content = 'plain' } = cell
   const said = t(`picture.cell.${mark ?? state}`)
   const title = offset === null ? said : t('picture.cell', { offset, state: said })
@@ -171,7 +171,6 @@ function cellOf({ has, picks, selection }, { topic, partition }, cell, place, ki
     aria-current=${selection?.kind === 'record' && selection.id === record ? 'true' : nothing}
     ${place}
     @click=${opens({ topic, partition, offset, record, isLost: state === 'lost' || state === 'stale' })}
-    @open-message=${picks({ kind: 'record', id: record })}
   >
     ${text === details ? '' : above}<bdi>${text || '␣'}</bdi>
   </button>`

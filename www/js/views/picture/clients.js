@@ -53,12 +53,12 @@ function clientCard(drawing, client) {
       </button>
       ${drawing.parts.client?.(client)}
     </div>
-    ${group !== null && client.received ? receivedBy(drawing, client) : ''}
+    ${group !== null && client.received ? receivedBy(client) : ''}
   </div>`
 }
 
-/** @param {Drawing} drawing @param {Client} consumer */
-function receivedBy({ picks }, { name, topic, received = [] }) {
+/** @param {Client} consumer */
+function receivedBy({ name, topic, received = [] }) {
   /** @type {(NonNullable<Client['received']>[0] & { offset?: number })[]} */
   const oldestFirst = received.toReversed()
   return html`<ol class="pic-received" aria-label=${t('picture.received', { name })}>
@@ -69,7 +69,6 @@ function receivedBy({ picks }, { name, topic, received = [] }) {
         html`<li
           class="past ${laneClass(lane)} ${mark ?? ''} ${isOwn ? 'own' : ''}"
           title=${mark ? t(`picture.cell.${mark}`) : nothing}
-          @open-message=${record === undefined ? nothing : picks({ kind: 'record', id: record })}
         >
           <button type="button" data-message @click=${opens({ topic, partition: lane, offset, record })}>
             <bdi>${label || '␣'}</bdi>

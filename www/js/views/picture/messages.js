@@ -72,3 +72,23 @@ export function keepFocus(picture) {
       all(card, '.pic-head')[0]?.focus({ preventScroll: true })
   }
 }
+
+/**
+ * A message must not move away between the two halves of a click. The result tells whether one is pressed, and the picture
+ * is drawn when it is released.
+ * @param {import('lit').LitElement} picture
+ */
+export function watchPresses(picture) {
+  let isPressed = false
+  const release = () => {
+    isPressed = false
+    picture.requestUpdate()
+  }
+  picture.addEventListener('pointerdown', ({ target, button }) => {
+    isPressed = button === 0 && Boolean(/** @type {Element} */ (target).closest('[data-message]'))
+  })
+  // The click follows in the same task.
+  for (const type of ['pointerup', 'pointercancel', 'pointerleave'])
+    picture.addEventListener(type, () => isPressed && setTimeout(release))
+  return () => isPressed
+}

@@ -1,5 +1,5 @@
 // The one picture of Play, the lessons and the Lab: producers, brokers and groups, from left to right. It draws a `Scene`.
-// Its events: `pick` with a `Selection`, and `room` with the number of records that fit a lane. A message also
+// Its events: `pick` with a `Selection`, and `room` with the number of records that fit a lane. A message
 // dispatches a bubbling `open-message` with its `topic`, `partition`, `offset` and `record`, and `isLost` if no log has it there.
 // The columns, lines and flights know nothing of partitions: a picture of other brokers replaces brokers.js and `linesOf`.
 import { html } from 'lit'
@@ -14,7 +14,7 @@ import { brokerCard, legend, lostRecords } from './brokers.js'
 import { clientCards, groupCard } from './clients.js'
 import { drawFlights, fly } from './flights.js'
 import { drawLines, linesOf } from './lines.js'
-import { fitMessages, keepFocus, moveAmongMessages } from './messages.js'
+import { fitMessages, keepFocus, moveAmongMessages, watchPresses } from './messages.js'
 
 useStyles('./picture.css', import.meta.url)
 
@@ -44,6 +44,7 @@ export class Picture extends View {
   #sizes = new ResizeObserver(() => this.#measure())
   #room = 0
   #restoreFocus = () => {}
+  #isPressed = watchPresses(this)
 
   constructor() {
     super()
@@ -59,6 +60,10 @@ export class Picture extends View {
     super.connectedCallback()
     this.#sizes.observe(this)
     this.own(() => this.#sizes.disconnect())
+  }
+
+  shouldUpdate() {
+    return !this.#isPressed()
   }
 
   willUpdate() {

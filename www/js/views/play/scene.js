@@ -22,8 +22,6 @@ const LOST_MAX = 3
 
 /** The id of a record in the picture. @param {number} partition @param {number} offset */
 export const recordId = (partition, offset) => offset * STRIDE + partition
-/** @param {number} id */
-export const placeOf = (id) => ({ partition: id % STRIDE, offset: Math.floor(id / STRIDE) })
 /** Members of two groups may have the same name. @param {{ name: string, group?: string | null }} client */
 export const clientId = ({ name, group }) => `${group ?? ''}/${name}`
 /** The node of the user's own producer. */

@@ -9,7 +9,7 @@ import { useStyles } from '../../../kit/styles.js'
 import { term } from '../../../kit/terms.js'
 import { View } from '../../../kit/view.js'
 import { isStill } from '../lines.js'
-import { fitMessages, keepFocus, moveAmongMessages } from '../messages.js'
+import { fitMessages, keepFocus, moveAmongMessages, watchPresses } from '../messages.js'
 import { laneClass } from '../names.js'
 import { KEYS_MAX, consumerCard, exchangeCard, keys, producerCard, queueCard } from './cards.js'
 import { Flights } from './flights.js'
@@ -57,6 +57,7 @@ export class QueuePicture extends View {
   /** The scene as it is drawn. */ #drawn = EMPTY_SCENE
   /** The latest messages that came back from a consumer, as `id queue`. @type {Set<string>} */ #returned = new Set()
   #restoreFocus = () => {}
+  #isPressed = watchPresses(this)
   /** The class with the colour of each queue and consumer, by its name. @type {Map<string, string>} */ colours =
     new Map()
 
@@ -165,6 +166,10 @@ export class QueuePicture extends View {
     if (this.#isNarrow === this.clientWidth < this.narrowPx) return this.#measure()
     this.#isNarrow = !this.#isNarrow
     this.requestUpdate()
+  }
+
+  shouldUpdate() {
+    return !this.#isPressed()
   }
 
   willUpdate() {
