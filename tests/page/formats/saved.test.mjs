@@ -93,6 +93,14 @@ test('the files of release 0.3.0 load, without markers and aborted records', asy
   })
 })
 
+test('a saved table loads after a spreadsheet has changed its separator and the order of its columns', async () => {
+  const text = 'sep=;\nKey;Value;Offset;Partition;Timestamp;Headers;Marker\nk;b;1;0;;;\n;a;0;0;;;\n'
+  assert.deepEqual((await texts('a.csv', text)).records, [
+    [0, null, 'a'],
+    [0, 'k', 'b'],
+  ])
+})
+
 test('a damaged saved file is refused with its line, and the user can read a saved one as plain JSON', async () => {
   const good = '{"partition":0,"offset":0,"timestamp":1,"key":null,"value":"a","headers":[]}'
   for (const bad of [

@@ -84,7 +84,7 @@ test("a queue's page follows a message from its sender to its dead letter, and a
     'shop published it to the exchange orders with the routing key “food.x”.',
     'orders routed it to the queue kitchen.',
     'It was delivered from kitchen to cook.',
-    'cook rejected it, and asked to requeue it.',
+    'cook rejected it and asked for it to be requeued.',
     'It was ready again in kitchen.',
     'It was redelivered from kitchen to cook.',
     'cook rejected it.',
@@ -182,7 +182,7 @@ testMore('resent, saved and loaded messages keep every byte and type, and a cut 
     mimeType: 'text/plain',
     buffer: Buffer.from('a,b\n1,2'),
   })
-  await says(page, '[data-note=load].bad', /a\.csv.*not a record as Save writes it/)
+  await says(page, '[data-note=load].bad', /a\.csv.*not a record in the format that Save writes/)
 })
 
 testMore('Inspect counts, retries, purges, unbinds and deletes, and scrolls through 100,000 messages', async (t) => {

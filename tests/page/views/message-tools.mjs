@@ -44,8 +44,13 @@ export const lists = (page, list, bodies) =>
 
 /** Opens the message with this text. @param {Page} page @param {string} list @param {string} text */
 export async function pick(page, list, text) {
-  if (await page.isVisible('tabmq-message')) await page.click('tabmq-message .icon')
-  await page.locator(`[data-list=${list}] .virtual-row`, { hasText: text }).first().click()
+  // In one step, because a new message may take the row's place at any time.
+  const click = (/** @type {HTMLElement[]} */ all, /** @type {string} */ text) => {
+    const row = all.find((one) => one.textContent.includes(text))
+    row?.click()
+    return Boolean(row)
+  }
+  await until(`“${text}” is listed`, () => page.$$eval(`[data-list=${list}] .virtual-row`, click, text))
   await page.waitForSelector('tabmq-message')
 }
 

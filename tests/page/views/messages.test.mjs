@@ -80,4 +80,14 @@ testMore('a record tells its history, is resent as it was, and loads again from 
     await says(page, '.records-list h2', /^3 records/)
     assert.equal(String((await saved(page, '.records-list', 'jsonl')).buffer), String(files[0].buffer))
   }
+
+  const transaction = await page.evaluateHandle(async () => {
+    const transaction = await Reflect.get(globalThis, 'tabmq').kafka.producer({ transactionalId: 'till' }).transaction()
+    await transaction.send({ topic: 'orders', messages: [{ value: 'undecided', partition: 0 }] })
+    return transaction
+  })
+  await visit(page, '#/records?topic=orders&partition=0&offset=1')
+  await says(page, '[data-step=transaction]', /still open/)
+  await transaction.evaluate((one) => one.abort())
+  await says(page, '[data-step=transaction]', /was aborted/)
 })

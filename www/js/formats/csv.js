@@ -6,8 +6,8 @@ import { ParseError, ROW_CHARS_MAX } from './parse-error.js'
 const COLUMNS_MAX = 100_000
 /** The most rows of a footer. */
 const FOOTER_MAX = 20
-/** The footer of psql, which follows the table without a blank line. */
-const ROW_COUNT = /^\(\d+ rows?\)$/
+/** What follows a table without a blank line: psql's count of rows, and the end of a block of Markdown. */
+const FOOTER = /^(\(\d+ rows?\)|```)$/
 
 /** @param {string | undefined} character */
 const endsLine = (character) => character === '\n' || character === '\r'
@@ -47,7 +47,7 @@ export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) 
       const start = at
       while (!endsCell(at)) at++
       cell = isPadded ? text.slice(start, at).trim() : text.slice(start, at)
-      if (at === start) bare.push(cells.length)
+      if (cell === '') bare.push(cells.length)
     }
     if (cells.push(cell) > COLUMNS_MAX) throw new ParseError('columns', line, { max: COLUMNS_MAX })
     if (at - from > ROW_CHARS_MAX) throw new ParseError('tooLong', line)
@@ -95,8 +95,7 @@ export class Table {
       if (this.#names.length > 1) this.#notes ??= []
     } else if (line < this.#layout.line) this.#reading.skip('above', line, text.slice(at, end))
     else if (this.#names.length === 0) this.#begin(cells, line)
-    else if (used === 1 && this.#names.length > 1 && ROW_COUNT.test(cells[0]))
-      (this.#notes ??= []).push({ cells, line })
+    else if (used === 1 && this.#names.length > 1 && FOOTER.test(cells[0])) (this.#notes ??= []).push({ cells, line })
     else if (used === 1 && this.#notes && this.#notes.length < FOOTER_MAX) this.#notes.push({ cells, line })
     else {
       for (const note of this.#notes ?? []) this.#add(note.cells, note.line)

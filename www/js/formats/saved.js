@@ -69,20 +69,20 @@ function dataIn(text) {
 
 /** The layout of a saved table, also after a spreadsheet has saved it again; null for another file. @param {string} sample */
 export function savedLayout(sample) {
-  const heads = [COLUMNS.record, ['topic', ...COLUMNS.record], COLUMNS.queued].map(String)
+  const heads = [COLUMNS.record, ['topic', ...COLUMNS.record], COLUMNS.queued].map((names) => String(names.toSorted()))
   for (const [at, text] of sample.split(/\r\n?|\n/, 5).entries())
     for (const delimiter of [',', ';', '\t']) {
       const names = text
         .replaceAll('"', '')
         .split(delimiter)
-        .map((name) => name.trim())
+        .map((name) => name.trim().toLowerCase())
         .filter(Boolean)
-      if (heads.includes(String(names)))
+      if (heads.includes(String(names.sort())))
         return {
           delimiter,
           line: at + 1,
           width: names.length,
-          isPadded: false,
+          isPadded: text.includes(`${delimiter} `),
           hasHeader: true,
           isRegular: true,
           hasNulls: true,
@@ -93,11 +93,12 @@ export function savedLayout(sample) {
 
 /** @param {import('./rows.js').Row} row of a table @returns {Record<string, unknown>} as JSON Lines has it */
 function fieldsOfCells(row) {
-  const text = (/** @type {string} */ name) => row.textOf(name)?.trim() || undefined
+  const cell = (/** @type {string} */ name) => row.textOf(row.columns.find((one) => one.toLowerCase() === name) ?? name)
+  const text = (/** @type {string} */ name) => cell(name)?.trim() || undefined
   const whole = (/** @type {string} */ name) => text(name) && Number(text(name))
-  const data = (/** @type {string} */ name) => dataIn(row.textOf(name))
+  const data = (/** @type {string} */ name) => dataIn(cell(name))
   const common = { key: data('key'), value: data('value'), headers: JSON.parse(text('headers') ?? '[]') }
-  if (row.columns.includes('position')) {
+  if (text('position')) {
     const properties = JSON.parse(text('properties') ?? '{}')
     return { ...common, position: whole('position'), exchange: data('exchange') ?? '', properties, size: whole('size') }
   }

@@ -27,7 +27,7 @@ export default {
   'produce.target.key': 'Its key hashes (murmur2) to partition {partition} of {count}.',
   'produce.target.chosen': 'It goes to partition {partition}, as you chose.',
   'produce.target.none': {
-    one: "Without a key, it goes to the topic's {count} partition.",
+    one: 'The topic has {count} partition, so the record goes there.',
     other: 'Without a key the producer fills a batch for one of the {count} partitions, then moves on to another.',
   },
   'produce.target.leader': 'Broker {id} leads it.',
@@ -169,7 +169,7 @@ export default {
     'Imported {topic}: {records} {records:record|records} in {count} {count:partition|partitions}; they have new offsets.',
   'produce.notImported': 'Not imported. {reason}',
   'produce.format.saved': 'saved records',
-  'produce.unread.notSaved': 'this is not a record as Save writes it.',
+  'produce.unread.notSaved': 'this is not a record in the format that Save writes.',
   'produce.skipped.marker': { one: 'Skipped {count} transaction marker', other: 'Skipped {count} transaction markers' },
   'produce.skipped.aborted': {
     one: 'Skipped {count} record of an aborted transaction',

@@ -71,7 +71,7 @@ export class MessageBrowser extends View {
         ></tabmq-message-list>`,
     )
     return html`<div class="record-tools">
-        ${before}${this.search.view({ label: t('messages.text'), example: "value.drink = 'latte' and header.size > 2" })}${after}
+        ${before}${this.search.view({ label: t(this.search.fields.includes('body') ? 'messages.text' : 'records.text'), example: "value.drink = 'latte' and header.size > 2" })}${after}
       </div>
       <div class="layout records-layout ${picked ? 'with-record' : side ? 'with-side' : ''}">
         <div class="layout">${lists}</div>

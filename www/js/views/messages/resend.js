@@ -114,8 +114,8 @@ function tried(work) {
  * @template Header
  * @param {{ values: Record<string, string>, rules?: Record<string, import('../../kit/field.js').Rule>, data: Data[],
  *   headers: Headers<Header>, fields: (form: Form, headers: unknown) => unknown,
- *   send: (values: Record<string, string>, headers: Header[], signal: AbortSignal) => Promise<string> }} message `send`
- *   resolves with the sentence that says where the message went
+ *   send: (values: Record<string, string>, headers: Header[], signal: AbortSignal) => Promise<{ text: string, isBad?: boolean }> }} message
+ *   `send` resolves with the sentence that says where the message went
  */
 export async function resend({ values: given, rules: givenRules, data, headers, fields, send }) {
   const values = Object.assign({ ...given }, ...data.map((one) => one.values))
@@ -185,6 +185,5 @@ export async function resend({ values: given, rules: givenRules, data, headers, 
       ),
   })
   const said = await dialog.closed
-  if (said) toast(said)
-  return said
+  if (said) toast(said.text, said.isBad ? 'bad' : 'good')
 }

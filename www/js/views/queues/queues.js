@@ -25,7 +25,7 @@ const TOTALS = ['publish', 'deliver_get', 'ack', 'redeliver']
 
 /** The name of its connection, or else the client's address. @param {Consumer} consumer */
 const nameOf = ({ channel_details: channel }) =>
-  shortName(channel?.user_provided_name || channel?.connection_name.split(' -> ')[0] || '')
+  shortName(channel?.user_provided_name || channel?.connection_name || '')
 
 /** @extends {Inspector<Queue, Details>} */
 class Queues extends Inspector {

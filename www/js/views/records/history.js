@@ -4,11 +4,15 @@ import { partitionOfKey } from '../../../sdk/index.js'
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { lastKnown } from '../last-known.js'
+import { Reader } from './reader.js'
+import { rangesOf } from './source.js'
 
 /** @typedef {import('../messages/viewer.js').Step} Step */
 
 const STEPS_MAX = 50
 const GROUPS_MAX = 20
+/** How far the marker of a record's transaction is looked for, in fetches, and for how long in ms. */
+const [PIECES_MAX, SEARCH_MS] = [16, 15_000]
 /** The order of steps within one ms. */
 const ORDER = ['sent', 'truncated', 'appended', 'copied', 'watermark', 'acked', 'delivered', 'committed', 'lost']
 
@@ -18,6 +22,9 @@ export class RecordHistory {
   /** They stay when the journal forgets them. @type {import('../../state/ledger/journal.js').Step[]} */ #steps = []
   #seen = 0
   #isCut = false
+  #isSearching = false
+  /** How the record's transaction ended, and the high watermark up to which that was looked for. @type {{ outcome: string, to: number }} */
+  #transaction = { outcome: 'unknown', to: -1 }
 
   /** @param {string} topic @param {import('./merge.js').Place & { isLost?: boolean }} place */
   constructor(topic, place) {
@@ -35,6 +42,11 @@ export class RecordHistory {
       text: t(`messages.record.${kind}`, { who: String(who), group, to }),
     }))
     if (row && !row.batch.control) steps.splice(steps[0]?.kind === 'sent' ? 1 : 0, 0, this.#partitioning(row))
+    if (row?.batch.transactional && !row.batch.control) {
+      this.#findMarker(row)
+      const { outcome } = this.#transaction
+      steps.push({ kind: 'transaction', text: t(`messages.transaction.${outcome}`), isBad: outcome === 'abort' })
+    }
     const groups = this.#place.isLost ? [] : this.#groups()
     const notes = [
       count('appended') > 1 && t('messages.reusedOffset'),
@@ -56,6 +68,28 @@ export class RecordHistory {
     this.#steps = [...this.#steps, ...news]
       .sort((a, b) => Math.floor(a.at) - Math.floor(b.at) || ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind))
       .slice(0, STEPS_MAX)
+  }
+
+  /** The producer's next marker tells. @param {import('./reader.js').Row} row */
+  async #findMarker(row) {
+    const { partition, offset, batch } = row
+    const [{ to } = { to: -1 }] = rangesOf({ topic: this.#topic, partition })
+    const known = this.#transaction
+    if (this.#isSearching || to <= known.to || (known.to >= 0 && known.outcome !== 'open')) return
+    this.#isSearching = true
+    const reader = new Reader(this.#topic, AbortSignal.timeout(SEARCH_MS))
+    try {
+      for (let next = offset, pieces = 0; next < to && pieces < PIECES_MAX; pieces++) {
+        next = (await reader.piece(partition, next)).to
+        const outcome = reader.outcomeOf(row, batch.producerId, to)
+        if (outcome) return void (this.#transaction = { outcome, to })
+      }
+      this.#transaction = { outcome: 'unknown', to }
+    } catch {
+      // The next update tries again.
+    } finally {
+      this.#isSearching = false
+    }
   }
 
   /** A record does not tell how its partition was chosen, so this only compares. @param {import('./reader.js').Row} row @returns {Step} */

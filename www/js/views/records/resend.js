@@ -46,9 +46,8 @@ export function resendRecord(topic, row) {
       try {
         const [{ partition, baseOffset }] = await producer.send({ topic: values.topic, acks: -1, messages })
         const sent = { topic: values.topic, partition }
-        return baseOffset === undefined
-          ? t('produce.ackedTwice', sent)
-          : t('messages.resentRecord', { ...sent, offset: Number(baseOffset) })
+        if (baseOffset === undefined) return { text: t('produce.ackedTwice', sent) }
+        return { text: t('messages.resentRecord', { ...sent, offset: Number(baseOffset) }) }
       } finally {
         producer.disconnect().catch(() => {})
       }

@@ -1,5 +1,6 @@
 // The history of a queue's message in sentences, from what the queue server has recorded and what the message says.
 import { t } from '../../../i18n/index.js'
+import { shortenName } from '../../../queues/traffic-watch.js'
 import { historyOf, traffic } from '../../../queues/traffic.js'
 import { exchangeName } from '../../picture/queues/cards.js'
 import { isDate } from '../bytes.js'
@@ -19,18 +20,21 @@ const RELATED_MAX = 12
 const REASONS = ['rejected', 'expired', 'maxlen', 'delivery_limit']
 const DROPS = [...REASONS, 'purged', 'deleted', 'refused', 'cycle']
 
-/** A client's name without the suffix that makes the page's client ids unique. @param {string} name */
-export const shortName = (name) => name.replace(/-[a-z0-9]{4}\.\d+$/, '')
+/** As the recording has it: the client's end of an address, or a name without this tab's suffix. @param {string} name */
+export function shortName(name) {
+  const client = { id: 0, name, named: !name.includes(' -> '), protocol: null }
+  shortenName(client)
+  return client.name
+}
 
 /** @param {Client | null} client */
 export const clientName = (client) =>
-  !client ? t('messages.aClient') : client.protocol ? shortName(client.name) : t('messages.managementApi')
+  !client ? t('messages.aClient') : client.protocol ? client.name : t('messages.managementApi')
 
 /** A subscription's queue has a generated name. @param {string} queue */
 export function queueLabel(queue) {
   if (!queue.startsWith('subscription://')) return queue
-  const [, name] = queue.slice('subscription://'.length).split('/')
-  return name ?? t('messages.aSubscription')
+  return /^subscription:\/\/[^/]*\/(.+)$/s.exec(queue)?.[1] ?? t('messages.aSubscription')
 }
 
 /** A message, the messages that it was made from, and those made from it, oldest first. @param {string} vhost @param {number} id */

@@ -100,6 +100,7 @@ class QueueMessage extends View {
         type: type === 'longstr' || type === 'void' ? '' : typeName(type),
       }))
     const address = [
+      ...(ref.vhost === '/' ? [] : [{ name: 'vhost', text: ref.vhost }]),
       { name: 'exchange', text: exchangeName(plain(content.exchange)) },
       { name: 'routing_key', text: plain(content.routing_key) },
     ]

@@ -161,8 +161,8 @@ export function resendMessage({ vhost, jms = false }, content) {
         headers: headers.length || content.headers ? headers : null,
         payload: toBase64(bytes),
       })
-      if (jms) return t('messages.resentTo', { destination: `${now.kind}://${now.name}` })
-      return t(routed ? 'messages.resent' : 'messages.resentUnroutable')
+      if (jms) return { text: t('messages.resentTo', { destination: `${now.kind}://${now.name}` }) }
+      return { text: t(routed ? 'messages.resent' : 'messages.resentUnroutable'), isBad: !routed }
     },
   })
 }

@@ -42,6 +42,16 @@ function bodyCell(content, jms, tags = '') {
   >`
 }
 
+/** A narrow cell shows only the first outcomes, so those that need attention lead. @param {string[]} outcomes */
+function outcomeCell(outcomes) {
+  const rank = (/** @type {string} */ one) => (BAD.includes(one) ? 0 : PENDING.includes(one) ? 1 : 2)
+  const sorted = outcomes.toSorted((a, b) => rank(a) - rank(b))
+  const texts = sorted.map((one) => t(`messages.outcome.${one}`))
+  return html`<span class="outcomes" title=${texts.join(', ')}
+    >${texts.map((text, at) => tag(text, rank(sorted[at]) === 0))}</span
+  >`
+}
+
 /** @param {string} look @param {string[]} labels */
 const head = (look, labels) =>
   html`<div class="record-row record-head ${look}" aria-hidden="true">
@@ -73,7 +83,7 @@ export class QueueSource extends IdSource {
     if (listed === this.#listed) return
     const before = this.#listed
     this.#listed = listed
-    if (before && JSON.stringify(before) === JSON.stringify(listed)) return
+    if (before && !this.failure && JSON.stringify(before) === JSON.stringify(listed)) return
     const { ready, unacked, ready_count, unacked_count } = listed
     const [hasReady, hasUnacked] = [this.#state !== 'unacked', this.#state !== 'ready']
     const changed = [...this.#holders.keys(), ...unacked.map(([id]) => id)]
@@ -227,7 +237,7 @@ export class RecentSource extends IdSource {
       line: (message) =>
         html`<div class="record-row recent">
           <span>${time(message.at)}</span>${cell(this.#sender(message))}${cell(this.#target(message))}
-          <span>${outcomesOf(message, queue).map((one) => tag(t(`messages.outcome.${one}`), BAD.includes(one)))}</span>
+          ${outcomeCell(outcomesOf(message, queue))}
           ${message.content ? bodyCell(message.content, jms) : html`<span class="none">${t('messages.noContent')}</span>`}
         </div>`,
       refOf: (id) => ({ vhost: this.#messages.get(id)?.vhost ?? '/', id, jms, queue }),

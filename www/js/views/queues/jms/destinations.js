@@ -185,7 +185,6 @@ export class Destinations extends View {
       .vhost=${VHOST}
       .queue=${name}
       .ids=${ids}
-      .side=${consumerTable(scene, name)}
       @queue-changed=${() => this.poll.refresh()}
     ></tabmq-queue-messages>`
     const lead = subscription
@@ -204,7 +203,7 @@ export class Destinations extends View {
           ${exclusive ? '' : button('delete', t('topics.delete'), 'danger', remove)}
         </div>
       </div>
-      ${figures(counts, t('activemq.countsHint'))} ${keyed(`${type} ${name}`, messages)}`
+      ${figures(counts, t('activemq.countsHint'))} ${keyed(`${type} ${name}`, messages)} ${consumerTable(scene, name)}`
   }
 }
 customElements.define('tabmq-destinations', Destinations)
