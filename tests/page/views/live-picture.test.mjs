@@ -176,9 +176,9 @@ testMore('Play is true in a second tab and after a reload, and draws nothing whi
   const page = await open(t, 'lang=en', MOTION)
   await send(page, 'first')
   await arrives(page, 'first')
-  const isTrue = async (tab, text) => {
+  const isTrue = async (tab, text, ofDemo) => {
     await ready(tab)
-    await tab.waitForSelector('[data-demo=stopped]')
+    await tab.waitForSelector(ofDemo)
     await tab
       .locator('.pic-cell', { hasText: /latte|mocha|tea|cocoa|chai/ })
       .first()
@@ -193,7 +193,8 @@ testMore('Play is true in a second tab and after a reload, and draws nothing whi
   const second = await page.context().newPage()
   await second.goto(page.url())
   await says(second, '[data-node="baristas/barista-1"]', /runs elsewhere/)
-  await isTrue(second, 'from the second tab')
+  await second.click('[data-do=add-group]')
+  await isTrue(second, 'from the second tab', '[data-demo=elsewhere]')
   await says(page, '[data-node="readers/reader-1"]', /0 1 2 runs elsewhere/)
   await second.close()
 
@@ -216,8 +217,10 @@ testMore('Play is true in a second tab and after a reload, and draws nothing whi
   await hide(false)
   await page.waitForSelector('.pic-flight', { state: 'attached' })
 
+  await page.click('[data-do=stop-demo]')
+  await page.waitForSelector('[data-demo=stopped]')
   await page.reload()
-  await isTrue(page, 'after the reload')
+  await isTrue(page, 'after the reload', '[data-do=start-demo]')
 })
 
 testMore('Play shows the topic that the user made or sent to elsewhere', async (t) => {

@@ -101,6 +101,7 @@ export default {
   'queues.role.queue': 'A queue keeps messages until a consumer is ready for them.',
   'queues.role.consumer': 'A consumer receives messages, and does the work that they ask for.',
   'queues.byName': 'by name',
+  'queues.otherTab': 'another tab',
   'queues.emptyKey': 'empty key',
   'queues.allMessages': 'all messages',
   'queues.unacked': '{count} unacked',

@@ -99,6 +99,7 @@ export default {
   'queues.role.queue': '큐는 컨슈머가 받을 수 있을 때까지 메시지를 보관합니다.',
   'queues.role.consumer': '컨슈머는 메시지를 받아서 필요한 일을 처리합니다.',
   'queues.byName': '큐 이름',
+  'queues.otherTab': '다른 탭',
   'queues.emptyKey': '빈 키',
   'queues.allMessages': '모든 메시지',
   'queues.unacked': 'ack 대기 {count}개',

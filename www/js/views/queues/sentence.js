@@ -20,7 +20,8 @@ await addTexts('queues-sentences')
  * @typedef {Extract<TraceEvent, { type: 'routed' }>} Routed
  * @typedef {import('./followed.js').Fate} Fate
  * @typedef {'ack' | 'requeue' | 'reject' | 'kill' | 'start'} Action
- * @typedef {{ drawn: Scene, scene: Scene, isConnected: boolean }} Stage `scene` is the server's own
+ * @typedef {{ drawn: Scene, scene: Scene, isConnected: boolean, picture: { colours: Map<string, string> } | null }} Stage
+ *   `scene` is the server's own
  */
 
 const TEXT_MAX = 40
@@ -30,13 +31,6 @@ const UNROUTED_MAX = 50
 
 /** A user's text within a sentence. @param {string} text */
 export const quoted = (text) => html`<bdi class="play-quote">${clipped(text, TEXT_MAX)}</bdi>`
-
-/** @param {string[]} names */
-export function listed(names) {
-  const some = names.slice(0, NAMES_MAX)
-  if (names.length > NAMES_MAX) some.push(t('queues.say.more', { count: names.length - NAMES_MAX }))
-  return lang() === 'ko' ? some.join(', ') : new Intl.ListFormat(lang()).format(some)
-}
 
 /** @param {Consumer} consumer */
 export const isFull = ({ no_ack, prefetch, unacked }) => !no_ack && prefetch > 0 && unacked >= prefetch
@@ -55,6 +49,7 @@ export class Sentence {
   /** @type {Followed | null} */ #followed = null
   /** How the followed message was made from an earlier one. @type {{ routed: Routed, death?: TraceEvent } | null} */
   #origin = null
+  #whyUnroutable = ''
   /** Differs after each step of the followed message. */ version = 0
 
   /** @param {Stage} stage */
@@ -74,6 +69,7 @@ export class Sentence {
   begin(text) {
     this.#subject = text && (() => [text()])
     this.#own = this.#followed = this.#origin = null
+    this.#whyUnroutable = ''
     this.version++
   }
 
@@ -93,22 +89,37 @@ export class Sentence {
     const followed = (this.#followed = message ? new Followed(message.id, [consumer.queue]) : null)
     // The queue may end with its consumer.
     const queue = this.scene.queues.find(({ name }) => name === consumer.queue)
-    const params = { name: consumer.label, queue: this.queueName(consumer.queue) }
+    const params = { name: this.named(consumer.label), queue: this.queueName(consumer.queue) }
     const text = () => ({ ...params, text: quoted(message?.text ?? '') })
     this.#subject = () => {
       if (action === 'start') return [this.ofStart(this.scene.consumers.find(({ label }) => label === consumer.label))]
       if (action === 'kill') return this.ofKill(consumer, queue, message && text())
       const did = rich(`queues.say.did.${action}`, text())
-      if (queue?.type === 'stream') return [did, t('queues.say.streamKeeps', params)]
+      if (queue?.type === 'stream') return [did, rich('queues.say.streamKeeps', params)]
       if (action !== 'ack') return [did, ...this.effects(action === 'reject')]
       if (followed?.stepIn(consumer.queue)?.type !== 'acked') return [did]
-      return [did, t(canStore() ? 'queues.say.deleted' : 'queues.say.ackNotStored', params)]
+      return [did, rich(canStore() ? 'queues.say.deleted' : 'queues.say.ackNotStored', params)]
     }
   }
 
-  /** A queue's name for the user. @param {string} queue */
+  /** A name within a sentence, in its colour of the picture. @param {string | undefined} name none for an unknown consumer */
+  named(name) {
+    if (!name) return t('queues.aConsumer')
+    return html`<bdi class="pic-name ${this.stage.picture?.colours.get(name) ?? ''}">${name}</bdi>`
+  }
+
+  /** @param {string} queue */
   queueName(queue) {
-    return queueLabel(this.scene, queue)
+    return this.named(queueLabel(this.scene, queue))
+  }
+
+  /** @template T @param {T[]} all @param {(one: T) => unknown} nameOf */
+  #listed(all, nameOf) {
+    const some = all.slice(0, NAMES_MAX).map(nameOf)
+    if (all.length > NAMES_MAX) some.push(t('queues.say.more', { count: all.length - NAMES_MAX }))
+    if (lang() === 'ko') return some.flatMap((one, at) => (at ? [', ', one] : [one]))
+    const parts = new Intl.ListFormat(lang()).formatToParts(some.map((_, at) => String(at)))
+    return parts.map(({ type, value }) => (type === 'element' ? some[Number(value)] : value))
   }
 
   /** Steps may have been missed, so the last one that was heard may not hold any more. */
@@ -161,7 +172,10 @@ export class Sentence {
     const [route, effects] = [this.ofRoute(routed, text), this.effects(false, isOpen)]
     if (reply) {
       const [, { name = '' } = {}] = [...(this.#followed?.deliveries ?? [])].find(([one]) => one.reply) ?? []
-      return [route, rich(name ? 'queues.say.replied' : 'queues.say.reply', { name, reply: quoted(reply.text) })]
+      return [
+        route,
+        rich(name ? 'queues.say.replied' : 'queues.say.reply', { name: this.named(name), reply: quoted(reply.text) }),
+      ]
     }
     const awaits = sent.awaitsReply && routed.queues.length > 0 && t('queues.say.awaitsReply')
     return [route, ...effects, notStored || awaits]
@@ -169,47 +183,52 @@ export class Sentence {
 
   /** Where the user's message went. @param {Routed} routed @param {unknown} text */
   ofRoute({ routingKey: key, exchanges: [exchange = ''], queues }, text) {
-    const params = { text, key: clipped(key, TEXT_MAX), exchange, ...this.names(queues) }
+    const params = { text, key: clipped(key, TEXT_MAX), exchange: this.named(exchange), ...this.names(queues) }
     // “hello” may well go to a queue of that name.
-    if (params.queues === queues[0]) params.queues = t('queues.say.theQueue', { name: queues[0] })
+    if (queues.length === 1 && queueLabel(this.scene, queues[0]) === queues[0])
+      params.queues = rich('queues.say.theQueue', { name: params.queues })
     if (queues.length) return rich(exchange ? 'queues.say.routed' : 'queues.say.routedByDefault', params)
     const isDelayed = this.scene.exchanges.some(({ name, type }) => name === exchange && type === 'x-delayed-message')
-    return rich(`queues.say.unroutable.${isDelayed ? 'delayed' : whyUnroutable(this.scene, exchange)}`, params)
+    // A binding that is added later must not change the reason.
+    this.#whyUnroutable ||= isDelayed ? 'delayed' : whyUnroutable(this.scene, exchange)
+    return rich(`queues.say.unroutable.${this.#whyUnroutable}`, params)
   }
 
   /** Where a dead letter or a delayed message went. @param {Routed} routed @param {boolean} isDead */
   ofSuccessor({ exchanges: [exchange = ''], queues }, isDead) {
-    const params = { exchange, ...this.names(queues) }
-    if (!queues.length) return t(isDead ? 'queues.say.notForwarded' : 'queues.say.dueUnroutable')
-    return t(!isDead ? 'queues.say.due' : exchange ? 'queues.say.forwarded' : 'queues.say.dead', params)
+    const params = { exchange: this.named(exchange), ...this.names(queues) }
+    if (!queues.length) return rich(isDead ? 'queues.say.notForwarded' : 'queues.say.dueUnroutable')
+    return rich(!isDead ? 'queues.say.due' : exchange ? 'queues.say.forwarded' : 'queues.say.dead', params)
   }
 
   /** @param {Consumer | undefined} consumer as it is now */
   ofStart(consumer) {
     if (!consumer) return ''
-    const { label: name, state, prefetch: count, no_ack, active } = consumer
-    if (state !== 'running') return t(state === 'starting' ? 'queues.say.starting' : 'queues.say.notRunning', { name })
+    const { state, prefetch: count, no_ack, active } = consumer
+    const name = this.named(consumer.label)
+    if (state !== 'running')
+      return rich(state === 'starting' ? 'queues.say.starting' : 'queues.say.notRunning', { name })
     const params = { name, count, queue: this.queueName(consumer.queue) }
-    if (!active) return t('queues.say.standby', params)
-    return t(no_ack ? 'queues.say.consumesNoAck' : count ? 'queues.say.consumes' : 'queues.say.consumesAll', params)
+    if (!active) return rich('queues.say.standby', params)
+    return rich(no_ack ? 'queues.say.consumesNoAck' : count ? 'queues.say.consumes' : 'queues.say.consumesAll', params)
   }
 
   /**
    * @param {Consumer} consumer @param {Scene['queues'][0] | undefined} queue both as they were
    * @param {Record<string, unknown> | undefined} held the names for a sentence about its oldest message @returns {unknown[]}
    */
-  ofKill({ label: name, no_ack }, queue, held) {
-    if (queue?.exclusive) return [t('queues.say.killedWithQueue', { name })]
-    if (!held) return [t('queues.say.killedIdle', { name })]
+  ofKill({ label, no_ack }, queue, held) {
+    const name = this.named(label)
+    if (queue?.exclusive) return [rich('queues.say.killedWithQueue', { name })]
+    if (!held) return [rich('queues.say.killedIdle', { name })]
     if (no_ack) return [rich('queues.say.killedNoAck', held)]
     const killed = rich('queues.say.killed', held)
-    return queue?.type === 'stream' ? [killed, t('queues.say.streamKeeps', held)] : [killed, ...this.effects()]
+    return queue?.type === 'stream' ? [killed, rich('queues.say.streamKeeps', held)] : [killed, ...this.effects()]
   }
 
   /** @param {string[]} queues */
   names(queues) {
-    const labels = queues.map((queue, at) => (at < NAMES_MAX ? this.queueName(queue) : queue))
-    return { queues: listed(labels), count: queues.length }
+    return { queues: this.#listed(queues, (queue) => this.queueName(queue)), count: queues.length }
   }
 
   /**
@@ -223,11 +242,11 @@ export class Sentence {
     const died =
       death?.type === 'deadLettered' &&
       !isSaid(death.reason) &&
-      t(`queues.say.died.${death.reason}`, { queue: this.queueName(death.queue) })
+      rich(`queues.say.died.${death.reason}`, { queue: this.queueName(death.queue) })
     const known = fates.filter(({ kind }) => kind !== 'waits' || !isInDoubt)
     const said = [...groupBy(known, ({ kind, reason }) => `${kind} ${reason}`).values()].map((same) => {
       const [{ kind, reason, queue }] = same
-      if (kind === 'dropped' && isSaid(reason)) return t('queues.say.discarded', { queue: this.queueName(queue) })
+      if (kind === 'dropped' && isSaid(reason)) return rich('queues.say.discarded', { queue: this.queueName(queue) })
       return fates.length > 1 || kind === 'dropped' ? this.#ofCopies(same) : this.#ofFate(same[0])
     })
     return [died, routed && this.ofSuccessor(routed, Boolean(death)), ...said]
@@ -236,27 +255,27 @@ export class Sentence {
   /** @param {Fate} fate the only one */
   #ofFate({ kind, queue, name, isAgain, isDeleted }) {
     if (kind === 'waits') return this.whyItWaits(queue, Number(this.#followed?.id))
-    const params = { name: name || t('queues.aConsumer'), queue: this.queueName(queue) }
+    const params = { name: this.named(name), queue: this.queueName(queue) }
     const isGone = isDeleted && canStore()
     if (kind === 'pending') return t('queues.say.pending')
-    if (kind === 'held') return t(isAgain ? 'queues.say.redelivered' : 'queues.say.held', params)
-    if (kind === 'received') return t(isGone ? 'queues.say.receivedNoAck' : 'queues.say.received', params)
-    if (kind === 'sent') return t(isGone ? 'queues.say.sentAndDeleted' : 'queues.say.sentTo', params)
-    if (isGone) return t('queues.say.ackedAndDeleted', params)
+    if (kind === 'held') return rich(isAgain ? 'queues.say.redelivered' : 'queues.say.held', params)
+    if (kind === 'received') return rich(isGone ? 'queues.say.receivedNoAck' : 'queues.say.received', params)
+    if (kind === 'sent') return rich(isGone ? 'queues.say.sentAndDeleted' : 'queues.say.sentTo', params)
+    if (isGone) return rich('queues.say.ackedAndDeleted', params)
     const isStream = this.scene.queues.some((one) => one.name === queue && one.type === 'stream')
-    const rest = isStream ? t('queues.say.streamKeeps', params) : isDeleted ? t('queues.say.ackNotStored') : ''
-    return `${t('queues.say.acked', params)} ${rest}`
+    const rest = isStream ? rich('queues.say.streamKeeps', params) : isDeleted ? rich('queues.say.ackNotStored') : ''
+    return [rich('queues.say.acked', params), rest && ' ', rest]
   }
 
   /** @param {Fate[]} same of one kind */
   #ofCopies(same) {
     const [{ kind, reason }] = same
     const queues = this.names(same.map(({ queue }) => queue))
-    if (kind === 'dropped') return t(`queues.say.dropped.${reason}`, queues)
+    if (kind === 'dropped') return rich(`queues.say.dropped.${reason}`, queues)
     if (kind === 'waits') return this.whereItWaits(same.map(({ queue }) => queue))
-    if (kind === 'pending') return t('queues.say.pendingIn', queues)
-    const params = { name: listed(same.map(({ name }) => name || t('queues.aConsumer'))) }
-    return t(
+    if (kind === 'pending') return rich('queues.say.pendingIn', queues)
+    const params = { name: this.#listed(same, ({ name }) => this.named(name)) }
+    return rich(
       kind === 'sent' ? 'queues.say.sentTo' : kind === 'acked' ? 'queues.say.acked' : 'queues.say.received',
       params,
     )
@@ -264,7 +283,7 @@ export class Sentence {
 
   /** @param {string[]} queues that have a copy each */
   whereItWaits(queues) {
-    return t('queues.say.waitsIn', this.names(queues))
+    return rich('queues.say.waitsIn', this.names(queues))
   }
 
   /** The consumers of a queue that run. @param {string} queue */
@@ -276,14 +295,14 @@ export class Sentence {
   whyItWaits(name, _id) {
     const queue = this.queueName(name)
     const { type, limits } = this.scene.queues.find((one) => one.name === name) ?? {}
-    if (type === 'stream') return t('queues.say.inStream', { queue })
+    if (type === 'stream') return rich('queues.say.inStream', { queue })
     const readers = this.readersOf(name)
-    if (!readers.length) return t('queues.say.noConsumer', { queue })
+    if (!readers.length) return rich('queues.say.noConsumer', { queue })
     const active = readers.filter((one) => one.active)
-    if (!active.length || !active.every(isFull)) return t('queues.say.waitsIn', { queues: queue })
-    const names = listed(active.map((one) => consumerName(this.scene, one) || t('queues.aConsumer')))
+    if (!active.length || !active.every(isFull)) return rich('queues.say.waitsIn', { queues: queue })
+    const names = this.#listed(active, (one) => this.named(consumerName(this.scene, one)))
     const isSingle = limits?.single_active_consumer && active.length < readers.length
-    return t(isSingle ? 'queues.say.singleActive' : 'queues.say.full', { name: names, count: active.length })
+    return rich(isSingle ? 'queues.say.singleActive' : 'queues.say.full', { name: names, count: active.length })
   }
 }
 

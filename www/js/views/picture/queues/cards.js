@@ -7,7 +7,7 @@ import { opens } from '../messages.js'
 import { wrapped } from '../names.js'
 import { bindingNode, nodeOf } from './layout.js'
 import { limitsOf } from './limits.js'
-import { consumerName, exchangeName, isGenerated, queueLabel } from './names.js'
+import { consumerName, exchangeName, isGenerated, producerName, queueLabel } from './names.js'
 
 export { exchangeName }
 
@@ -72,7 +72,7 @@ function row({ flights, vhost, scene }, label, queue, messages, done) {
   /** @param {Message} message @param {number} at */
   const cell = ({ id, text, routing_key, delivered_before: isAgain, pending, group, properties }, at) => {
     const isDone = at < past.length
-    const isUnderWay = !isDone && flights.isUnderWay(id, queue)
+    const isUnderWay = flights.isUnderWay(id, queue)
     const title = [
       ...(properties ?? [routing_key]),
       group && `JMSXGroupID=${group}`,
@@ -102,7 +102,7 @@ function row({ flights, vhost, scene }, label, queue, messages, done) {
 
 /** @param {Drawing} drawing @param {import('./types.js').Producer} producer */
 export function producerCard(drawing, producer) {
-  const { connection: id, label: name, state, content, everyMs, sent, unconfirmed, replies = [] } = producer
+  const { connection: id, label, state, content, everyMs, sent, unconfirmed, replies = [] } = producer
   const answers = replies.map(({ id, text, request }) => ({ id, text: `${request} → ${text}` })).reverse()
   const body = replies.length
     ? html`<div class="qp-replies">
@@ -114,7 +114,7 @@ export function producerCard(drawing, producer) {
     drawing,
     { kind: 'producer', id },
     {
-      ...{ name, state, body, controls: drawing.parts.producer?.(producer) },
+      ...{ name: producerName(label), state, body, controls: drawing.parts.producer?.(producer) },
       facts: facts([
         everyMs && t('queues.every', { time: duration(everyMs) }),
         sent && t('picture.count.sent', { count: sent }),
@@ -239,7 +239,7 @@ export function consumerCard(drawing, consumer) {
     ${selector ? html`<code class="qp-selector" title=${selector}><span class="hidden">${t('queues.jms.selector')}: </span><bdi>${selector}</bdi></code>` : ''}
     <div class="qp-held">
       ${row(drawing, t('picture.received', { name }), queue, messages, done)}
-      ${progress(messages.length ? work : undefined)}
+      ${progress(messages.length && !drawing.flights.isUnderWay(messages[0].id, queue) ? work : undefined)}
     </div>
     ${drawing.parts.deliveries?.(consumer)}
   </div>`

@@ -42,8 +42,10 @@ export class Flights {
     return this.#trips.get(id)?.steps.has(queue) ?? false
   }
 
-  /** @param {TraceEvent} event @param {number} ms for the way from one card to the next */
-  play(event, ms) {
+  /** @param {TraceEvent} event @param {number} usualMs for the way from one card to the next */
+  play(event, usualMs) {
+    // With several messages under way, the chips would fall behind what has happened.
+    const ms = this.#flying.size > 1 ? usualMs * 0.7 : usualMs
     const known = this.#trips.get(event.type === 'routed' ? (event.cause ?? event.message) : event.message)
     if (this.#flying.size >= MESSAGES_MAX && !(known && this.#flying.has(known))) return
     const trip = this.#trip(event.message)

@@ -23,6 +23,10 @@ const givenName = (id) => (!id || GENERATED_CLIENT.test(id) ? '' : id.replace(/-
 export const consumerName = ({ connections }, { label, connection, tag }) =>
   label ?? (givenName(connections.find(({ id }) => id === connection)?.label) || givenName(tag))
 
+/** The form of Play has a connection in each tab. @param {string} label */
+export const producerName = (label) =>
+  /^play-[a-z0-9]{4}(\.\d+)?$/.test(label) ? t('queues.otherTab') : givenName(label) || label
+
 /** A queue without a name of its own is called after its consumer. @param {Scene} scene @param {string} queue */
 export function queueLabel(scene, queue) {
   const isSubscription = queue.startsWith('subscription://')

@@ -88,7 +88,7 @@ export class QueuePicture extends View {
    * Resolves when all have arrived.
    * @param {import('./types.js').TraceEvent[]} events @param {number} [ms] for the way from one card to the next
    */
-  play(events, ms = 550) {
+  play(events, ms = 340) {
     const { jms } = this.scene
     for (const event of events) if (event.type === 'requeued') this.#returned.add(`${event.message} ${event.queue}`)
     if (this.#returned.size > 2 * EVENTS_MAX) this.#returned = new Set([...this.#returned].slice(-EVENTS_MAX))

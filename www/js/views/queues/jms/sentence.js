@@ -1,5 +1,5 @@
 // The sentence below the picture, in the terms of JMS.
-import { rich, t } from '../../../i18n/index.js'
+import { rich } from '../../../i18n/index.js'
 import { isScheduled, topicOf } from '../../picture/queues/jms.js'
 import { consumerName } from '../../picture/queues/names.js'
 import { Sentence, isFull } from '../sentence.js'
@@ -10,37 +10,40 @@ export class JmsSentence extends Sentence {
     const { routingKey: name, queues } = routed
     const ofTopic = queues.length ? 'copied' : 'unwanted'
     const outcome = isScheduled(routed) ? 'scheduled' : topicOf(routed) ? ofTopic : 'queued'
-    return rich(`activemq.say.sent.${outcome}`, { text, name, ...this.names(queues) })
+    return rich(`activemq.say.sent.${outcome}`, { text, name: this.named(name), ...this.names(queues) })
   }
 
   /** @type {Sentence['ofSuccessor']} */
   ofSuccessor({ routingKey: name, queues }, isDead) {
-    if (isDead) return t('queues.say.dead', { queues: name })
-    return t(queues.length ? 'queues.say.due' : 'activemq.say.dueUnwanted', { queues: name })
+    if (isDead) return rich('queues.say.dead', { queues: this.named(name) })
+    return rich(queues.length ? 'queues.say.due' : 'activemq.say.dueUnwanted', { queues: this.named(name) })
   }
 
   /** @type {Sentence['ofStart']} */
   ofStart(consumer) {
     if (!consumer?.topic || consumer.state !== 'running') return super.ofStart(consumer)
-    const { label: name, topic } = consumer
+    const [name, topic] = [consumer.label, consumer.topic].map((one) => this.named(one))
     const queue = this.scene.queues.find((one) => one.name === consumer.queue)
-    if (!queue || queue.hasEnded) return t('queues.say.starting', { name })
-    return t(`activemq.say.${queue.subscription?.name ? 'durable' : 'passing'}.start`, { name, queue: topic })
+    if (!queue || queue.hasEnded) return rich('queues.say.starting', { name })
+    return rich(`activemq.say.${queue.subscription?.name ? 'durable' : 'passing'}.start`, { name, queue: topic })
   }
 
   /** @type {Sentence['ofKill']} */
   ofKill(consumer, queue, held) {
-    const { label: name, topic } = consumer
-    if (!topic) return super.ofKill(consumer, queue, held)
-    return [t(`activemq.say.${queue?.subscription?.name ? 'durable' : 'passing'}.kill`, { name, queue: topic })]
+    if (!consumer.topic) return super.ofKill(consumer, queue, held)
+    const [name, topic] = [consumer.label, consumer.topic].map((one) => this.named(one))
+    return [rich(`activemq.say.${queue?.subscription?.name ? 'durable' : 'passing'}.kill`, { name, queue: topic })]
   }
 
   /** @type {Sentence['whereItWaits']} */
   whereItWaits(queues) {
     const kept = queues.filter((queue) => this.#isOffline(queue))
     const others = queues.filter((queue) => !kept.includes(queue))
-    const parts = [others.length && super.whereItWaits(others), kept.length && t('activemq.say.kept', this.names(kept))]
-    return parts.filter(Boolean).join(' ')
+    const parts = [
+      others.length && super.whereItWaits(others),
+      kept.length && rich('activemq.say.kept', this.names(kept)),
+    ]
+    return parts.flatMap((part) => (part ? [part, ' '] : []))
   }
 
   /** @type {Sentence['whyItWaits']} */
@@ -52,7 +55,7 @@ export class JmsSentence extends Sentence {
     const { messages = [] } = queues.find(({ name }) => name === queue) ?? {}
     const { group, properties } = messages.find((one) => one.id === id) ?? {}
     const owner = group && readers.find(({ groupNames }) => groupNames?.includes(group))
-    if (owner) return t('activemq.say.owned', { group, name: consumerName(this.scene, owner) })
+    if (owner) return rich('activemq.say.owned', { group, name: this.named(consumerName(this.scene, owner)) })
     if (!readers.some(({ selector }) => selector) || readers.every(isFull)) return super.whyItWaits(queue, id)
     const theirs = consumers.filter((one) => one.queue === queue)
     const isUnmatched =
@@ -60,9 +63,9 @@ export class JmsSentence extends Sentence {
       !messages.some(({ pending }) => pending) &&
       theirs.length === readers.length &&
       theirs.every((one) => one.selector && one.active && !isFull(one) && !(group && one.groups))
-    if (!isUnmatched) return t('activemq.say.waits')
+    if (!isUnmatched) return rich('activemq.say.waits')
     const key = properties.length ? 'activemq.say.unmatched' : 'activemq.say.unmatchedBare'
-    return t(key, { properties: properties.join(', ') })
+    return rich(key, { properties: properties.join(', ') })
   }
 
   /** True for a durable subscription without its subscriber. @param {string} queue */
