@@ -225,6 +225,18 @@ testMore('Inspect counts, retries, purges, unbinds and deletes, and scrolls thro
   await visit(page, '#/queues/none')
   await says(page, '.empty', /There is no “none”/)
 
+  await shop.assertQueue('log', { arguments: { 'x-queue-type': 'stream' } })
+  await cook.consume('log', (message) => cook.ack(message), { arguments: { 'x-stream-offset': 'first' } })
+  shop.sendToQueue('log', Buffer.from('entry'))
+  shop.sendToQueue('nowhere', Buffer.from('astray'))
+  await shop.waitForConfirms()
+  await visit(page, '#/queues/log')
+  await pick(page, 'recent', 'entry')
+  await says(page, '[data-step=acked]', /The stream log keeps it/)
+  await goTo(page, 'traffic/rabbitmq')
+  await pick(page, 'recent', 'astray')
+  await says(page, '[data-step=unroutable]', /no queue named “nowhere”/)
+
   for (let n = 0; n < 100_000; n++) {
     shop.sendToQueue('copy', Buffer.from(`m${n}`))
     if (n % 5000 === 4999) await shop.waitForConfirms()

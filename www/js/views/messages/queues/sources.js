@@ -63,6 +63,13 @@ const isOf = (message, jms) =>
   message.jms === jms ||
   message.steps.some((step) => step.type === 'delivered' && step.client.protocol && isJms(step.client) === jms)
 
+/** @param {import('./api.js').Ids} one @param {import('./api.js').Ids} other */
+const isSame = (one, other) =>
+  one.ready_count === other.ready_count &&
+  one.unacked_count === other.unacked_count &&
+  one.ready.every((value, at) => value === other.ready[at]) &&
+  one.unacked.every(([id, holder], at) => id === other.unacked[at]?.[0] && holder === other.unacked[at][1])
+
 /** A queue's unacked messages, and then its ready ones in the order of delivery. @extends {IdSource<Queued>} */
 export class QueueSource extends IdSource {
   #queue
@@ -83,7 +90,7 @@ export class QueueSource extends IdSource {
     if (listed === this.#listed) return
     const before = this.#listed
     this.#listed = listed
-    if (before && !this.failure && JSON.stringify(before) === JSON.stringify(listed)) return
+    if (before && !this.failure && isSame(before, listed)) return
     const { ready, unacked, ready_count, unacked_count } = listed
     const [hasReady, hasUnacked] = [this.#state !== 'unacked', this.#state !== 'ready']
     const changed = [...this.#holders.keys(), ...unacked.map(([id]) => id)]
