@@ -31,7 +31,10 @@ await says(page, '[data-sentence]', /^(?=.*Hello, Kafka).*barista/)
 await take('screenshot')
 
 await go('#/rabbitmq')
-await page.waitForSelector('[data-do=kill-cook]')
+await page.click('tabmq-presets button')
+await page.click('[data-preset=cafe]')
+await page.waitForSelector('dialog', { state: 'detached' })
+await page.waitForSelector('.running [data-do=ack-cook]')
 /** @param {string} key @param {string[]} texts */
 async function publish(key, ...texts) {
   await page.fill('[name=key]', key)
