@@ -46,6 +46,7 @@ pub fn messages(call: &Call) -> Reply<Json> {
         "first": recording.forgotten(),
         "count": recording.messages().len(),
         "bytes": recording.bytes(),
+        "skipped_at": recording.skipped_at().map(|at| at.0),
         "cut": cut,
     });
     json["messages"] = Json::Array(items);

@@ -13,6 +13,7 @@ use crate::session::{ConsumerKind, Held, Outgoing, Pending};
 use crate::settings::{Overflow, QueueType};
 use crate::state::Timer;
 use crate::store::{Fetched, Mark, Store};
+use crate::traffic::Occasion;
 use crate::vhost::delay;
 use crate::{ConsumerId, DeathReason, DeliveryId, DropReason, Message, Queues, SessionId, Value};
 
@@ -224,7 +225,7 @@ impl Queues {
 
     /// Deals with an entry that has died, or with `None`, is due. It is neither ready nor held any more.
     pub(super) fn leave(&mut self, id: QueueId, entry: Entry, reason: Option<DeathReason>) {
-        self.record_message(id, entry.message, None);
+        self.record_message(id, entry.message, None, Occasion::Failed);
         let Some(queue) = self.queues.get_mut(&id) else { return };
         if let Some(reason) = reason
             .filter(|it| queue.settings.dead_letter_exchange.is_none() && !has_default(queue, &entry, *it))
@@ -281,7 +282,7 @@ impl Queues {
             self.agenda.routed_on += 1 + leaving.entry.body_bytes as usize / ROUTED_ON_BYTES;
             match fetched {
                 Fetched::Message(message) => {
-                    self.record_message(id, leaving.entry.message, Some(&message));
+                    self.record_message(id, leaving.entry.message, Some(&message), Occasion::Failed);
                     self.route_on(id, leaving, &message, cause);
                 }
                 Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Lost),

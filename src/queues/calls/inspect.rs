@@ -9,6 +9,7 @@ use crate::id_map::{IdMap, Keyed};
 use crate::queue::Queue;
 use crate::session::{Held, Outgoing, Pending};
 use crate::store::{Mark, Store};
+use crate::traffic::Occasion;
 use crate::{
     ConnectionId, ConsumerId, DropReason, EntryState, EntryView, Error, Event, Message, MessageId, Queues,
     SessionId,
@@ -156,7 +157,7 @@ impl Queues {
     ) -> Option<bool> {
         let id = self.inspected(session, queue).ok()?.id;
         let entry = self.queues.get_mut(&id)?.take_ready(message)?;
-        self.record_message(id, message, None);
+        self.record_message(id, message, None, Occasion::Failed);
         let is_replaced = self.atomically(|queues| {
             let is_replaced = queues.moving(message, publish);
             if is_replaced {

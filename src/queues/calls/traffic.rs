@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use super::publish::Origin;
 use crate::entry::QueueId;
-use crate::jms::{ADVISORIES, VHOST};
+use crate::jms::{ADVISORIES, TOPICS, VHOST};
+use crate::queue::Queue;
 use crate::session::Held;
 use crate::state::Purpose;
-use crate::traffic::{Content, Counts, Party, Place, Recording, Routing, StepKind};
+use crate::traffic::{Content, Counts, Occasion, Party, Place, Recording, Routing, StepKind};
 use crate::vhost::Route;
-use crate::{Message, MessageId, Name, Outcome, Queues, SessionId};
+use crate::{Message, MessageId, Name, Outcome, Queues, SessionId, Value};
 
 impl Queues {
     /// Switches the recording on or off. Switching it off forgets it.
@@ -54,21 +55,25 @@ impl Queues {
         };
         let targets = || route.queues.iter().filter_map(|queue| self.queues.get(queue));
         let queues = || targets().filter(|queue| !queue.is_delay());
-        let sender = origin.connection.and_then(|connection| {
+        let client = origin.connection.and_then(|id| Some((id, &self.connections.get(&id)?.client)));
+        let (mut sender, mut has_share) = (None, false);
+        if let Some((connection, client)) = client {
             let is_named = origin.is_jms || message.exchange.is_empty();
             let name: &[u8] = if is_named { &message.routing_key } else { &[] };
             let place = Place { exchange: Some(&message.exchange), name, is_jms: origin.is_jms };
-            Some(recording.clients.count(
-                connection,
-                &self.connections.get(&connection)?.client,
-                place,
-                &|counts| {
-                    counts.published += 1;
-                    counts.unroutable += u64::from(route.queues.is_empty());
-                },
-            ))
-        });
+            let traffic = recording.clients.count(connection, client, place, &|counts| {
+                counts.published += 1;
+                counts.unroutable += u64::from(route.queues.is_empty());
+            });
+            (has_share, sender) = (traffic.takes_share(self.now), Some(traffic.party.clone()));
+        }
         let cause = origin.cause.or_else(|| recording.moved.take());
+        let has_failed = route.queues.is_empty() || origin.is_dead_letter;
+        let occasion = if has_failed { Occasion::Failed } else { Occasion::Published };
+        let is_successor = cause.is_some_and(|cause| recording.message(cause).is_some());
+        if !has_share && !is_successor && !recording.sampler.admits(self.now, occasion) {
+            return;
+        }
         let routing = Routing {
             sender,
             cause,
@@ -85,17 +90,18 @@ impl Queues {
         recording.add(id, vhost.clone(), Some(content), Some(routing));
     }
 
-    /// Makes sure that the recording has a message, which may be older than it. False if the message is not to be recorded.
+    /// Adds a message that may be older than the recording, or its content. False if the recording does not have it then.
     pub(super) fn record_message(
         &mut self,
         queue: QueueId,
         id: MessageId,
         message: Option<&Arc<Message>>,
+        occasion: Occasion,
     ) -> bool {
         let Some(recording) = &mut self.trace.recording else { return false };
         let recorded = recording.message(id).map(|recorded| recorded.content.is_some());
-        if recorded == Some(true) {
-            return true;
+        if recorded == Some(true) || recorded.is_none() && !recording.sampler.admits(self.now, occasion) {
+            return recorded.is_some();
         }
         let Some(vhost) = self.queues.get(&queue).map(|queue| &queue.vhost) else { return false };
         let message = message.or_else(|| self.store.message(id)).cloned();
@@ -119,45 +125,59 @@ impl Queues {
         redelivered: bool,
         offset: Option<i64>,
     ) {
-        if self.record_message(held.queue, held.message, Some(message)) {
-            let needs_ack = held.needs_ack;
-            let kind = |client| StepKind::Delivered { client, redelivered, needs_ack, offset };
-            self.record_step(session, held, &|counts| counts.delivered += 1, &kind);
+        if self.trace.recording.is_none() {
+            return;
         }
+        let is_recorded = self.record_message(held.queue, held.message, Some(message), Occasion::Seen);
+        let needs_ack = held.needs_ack;
+        let kind = |client, _| StepKind::Delivered { client, redelivered, needs_ack, offset };
+        self.record_step(session, held, &|counts| counts.delivered += 1, is_recorded.then_some(&kind));
     }
 
     pub(super) fn record_settlement(&mut self, session: SessionId, held: &Held, outcome: Outcome) {
-        if !self.record_message(held.queue, held.message, None) {
+        if self.trace.recording.is_none() {
             return;
         }
-        if outcome == Outcome::Ack {
-            let is_kept = self.queues.get(&held.queue).is_some_and(|queue| queue.topic().is_some());
-            let kind = |client| StepKind::Acked { client: Some(client), is_kept };
-            self.record_step(session, held, &|counts| counts.acked += 1, &kind);
-        } else {
-            let kind = |client| StepKind::Rejected { client, requeue: outcome == Outcome::Requeue };
-            self.record_step(session, held, &|counts| counts.rejected += 1, &kind);
-        }
+        let occasion = if outcome == Outcome::Ack { Occasion::Seen } else { Occasion::Failed };
+        let is_recorded = self.record_message(held.queue, held.message, None, occasion);
+        let kind = |client, is_kept| match outcome {
+            Outcome::Ack => StepKind::Acked { client: Some(client), is_kept },
+            _ => StepKind::Rejected { client, requeue: outcome == Outcome::Requeue },
+        };
+        let count = |counts: &mut Counts| {
+            *if outcome == Outcome::Ack { &mut counts.acked } else { &mut counts.rejected } += 1
+        };
+        self.record_step(session, held, &count, is_recorded.then_some(&kind));
     }
 
+    /// `kind` gets the client, and whether the queue is a stream. Without it, the message is only counted.
     fn record_step(
         &mut self,
         session: SessionId,
         held: &Held,
         count: &dyn Fn(&mut Counts),
-        kind: &dyn Fn(Arc<Party>) -> StepKind,
+        kind: Option<&dyn Fn(Arc<Party>, bool) -> StepKind>,
     ) {
         if let Some(recording) = &mut self.trace.recording
             && let Some(queue) = self.queues.get(&held.queue)
             && let Some(state) = self.sessions.get(&session)
+            && (kind.is_some() || !has_advisories(queue))
         {
             let place = Place { exchange: None, name: queue.name.as_bytes(), is_jms: false };
             // An operator who looks at a message or moves it is no consumer.
             let count: &dyn Fn(&mut Counts) = if state.client.protocol.is_some() { count } else { &|_| {} };
-            let client = recording.clients.count(session.connection, &state.client, place, count);
-            recording.step(held.message, Some(&queue.name), kind(client));
+            let traffic = recording.clients.count(session.connection, &state.client, place, count);
+            if let Some(kind) = kind {
+                let kind = kind(traffic.party.clone(), queue.topic().is_some());
+                recording.step(held.message, Some(&queue.name), kind);
+            }
         }
     }
+}
+
+fn has_advisories(queue: &Queue) -> bool {
+    let topics = queue.spec.arguments.get(TOPICS).and_then(Value::as_str);
+    topics.is_some_and(|topics| topics.contains(ADVISORIES))
 }
 
 /// A Java client gets these for each connection, whether or not its program has asked for them.

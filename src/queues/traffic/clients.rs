@@ -14,6 +14,8 @@ const CLOSED_MAX: usize = 200;
 const FLOWS_MAX: usize = 16;
 /// The most characters of the name that a client has given itself.
 const NAME_CHARS_MAX: usize = 100;
+/// See `ClientTraffic::takes_share`.
+const SHARE: u32 = 20;
 /// Stands for all requests of the management API, each of which has a connection of its own.
 const MANAGEMENT: ConnectionId = ConnectionId(0);
 
@@ -73,6 +75,8 @@ pub struct ClientTraffic {
     pub counts: Counts,
     /// In the order of their first messages.
     pub flows: Vec<Flow>,
+    /// A second, and the number of its publishes in it.
+    share: (u64, u32),
 }
 
 /// The clients that have published or got a message.
@@ -110,6 +114,15 @@ impl Party {
     }
 }
 
+impl ClientTraffic {
+    /// True for its first publishes in each second, which are recorded however busy the other clients are.
+    pub(crate) fn takes_share(&mut self, now: Instant) -> bool {
+        let (second, taken) = self.share;
+        self.share = (now.0 / 1000, if second == now.0 / 1000 { taken.saturating_add(1) } else { 1 });
+        self.share.1 <= SHARE
+    }
+}
+
 impl Clients {
     /// By connection.
     pub fn iter(&self) -> impl Iterator<Item = &ClientTraffic> {
@@ -133,19 +146,21 @@ impl Clients {
         client: &Client,
         place: Place,
         count: &dyn Fn(&mut Counts),
-    ) -> Arc<Party> {
+    ) -> &mut ClientTraffic {
         let connection = client.protocol.map_or(MANAGEMENT, |_| connection);
-        // A socket of OpenWire can log in again.
-        if self.all.get(&connection).is_some_and(|it| it.closed_at.is_some()) {
-            self.all.remove(&connection);
-            self.closed.retain(|other| *other != connection);
-        }
-        let traffic = self.all.entry(connection).or_insert_with(|| ClientTraffic {
+        let new = || ClientTraffic {
             party: Arc::new(Party::new(connection, client)),
             closed_at: None,
             counts: Counts::default(),
             flows: Vec::new(),
-        });
+            share: (0, 0),
+        };
+        let traffic = self.all.entry(connection).or_insert_with(new);
+        // A socket of OpenWire can log in again.
+        if traffic.closed_at.is_some() {
+            *traffic = new();
+            self.closed.retain(|other| *other != connection);
+        }
         count(&mut traffic.counts);
         let is_jms = client.protocol.map_or(place.is_jms, |protocol| !protocol.starts_with("AMQP"));
         count(&mut self.totals[usize::from(is_jms)]);
@@ -161,7 +176,7 @@ impl Clients {
             count(&mut flow.counts);
             traffic.flows.push(flow);
         }
-        traffic.party.clone()
+        traffic
     }
 
     pub(crate) fn close(&mut self, now: Instant, connection: ConnectionId) {

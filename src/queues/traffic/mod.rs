@@ -1,11 +1,12 @@
 //! The recording of recent traffic: the last messages with their content and their steps, and counts for each client.
 //!
 //! It costs nothing while it is off. While it is on, it keeps at most `MESSAGES_MAX` messages and `BYTES_MAX` bytes, and forgets the
-//! oldest. The counts include every message.
+//! oldest. Under load it keeps only a sample. The counts include every message.
 
 mod appends;
 mod clients;
 mod recorded;
+mod sampler;
 
 use std::collections::VecDeque;
 
@@ -15,6 +16,7 @@ pub(crate) use self::appends::Appends;
 pub(crate) use self::clients::Place;
 pub use self::clients::{ClientTraffic, Clients, Counts, Flow, Party};
 pub use self::recorded::{BODY_BYTES_MAX, Content, Recorded, Routing, Step, StepKind};
+pub(crate) use self::sampler::{Occasion, Sampler};
 use crate::id_map::{IdMap, Keyed};
 use crate::{MessageId, Name};
 
@@ -35,6 +37,7 @@ pub struct Recording {
     bytes: usize,
     version: u64,
     pub(crate) clients: Clients,
+    pub(crate) sampler: Sampler,
     /// The message from which the next one is made, if an operator moves it.
     pub(crate) moved: Option<MessageId>,
 }
@@ -60,6 +63,7 @@ impl Recording {
             bytes: 0,
             version: 0,
             clients: Clients::default(),
+            sampler: Sampler::default(),
             moved: None,
         }
     }
@@ -87,6 +91,11 @@ impl Recording {
     /// The number of messages that have made room for newer ones.
     pub fn forgotten(&self) -> u64 {
         self.forgotten
+    }
+
+    /// When a message was last left out because of the load.
+    pub fn skipped_at(&self) -> Option<Instant> {
+        self.sampler.skipped_at
     }
 
     /// About the memory of the messages: at most `BYTES_MAX`.

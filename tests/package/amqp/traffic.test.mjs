@@ -106,27 +106,20 @@ test('nothing is recorded until cluster.ui() is called, and then each message ha
   )
 })
 
-test('the recording stays within its bounds, and its counts include every message', async (t) => {
+test('the recording cuts large bodies, stays within its bound, and counts every message', async (t) => {
   const { api, client, record } = await start(t)
   await record()
   const shop = await client('shop')
-  /** @param {number} count @param {number} bytes */
-  async function flood(count, bytes) {
-    for (let n = 0; n < count; n++) shop.publish('amq.direct', String(n), Buffer.alloc(bytes))
-    await shop.waitForConfirms()
-    return api('traffic/messages?count=1')
-  }
-  const small = await flood(5100, 1)
-  assert.deepEqual([small.first, small.count, small.cut], [100, 5000, 5098])
-  assert.equal(small.messages[0].content.routing_key, '5099')
-  assert.deepEqual((await api(`traffic/messages?after=${small.version}`)).messages, [])
-
-  const large = await flood(140, 70_000)
-  assert.ok(large.count < 128 && large.bytes <= 8 << 20, `${large.count} messages have ${large.bytes} bytes`)
-  const { content } = large.messages[0]
-  assert.deepEqual([textOf(content).length, content.payload_bytes], [65_536, 70_000])
-  await assert.rejects(api(`traffic/messages/${small.messages[0].id}`), /404/)
-  assert.equal((await api('traffic/counts')).amqp.published, 5240)
+  for (let n = 0; n < 140; n++) shop.publish('amq.direct', String(n), Buffer.alloc(70_000))
+  await shop.waitForConfirms()
+  const { first, count, bytes, cut, version, messages } = await api('traffic/messages?count=1')
+  assert.ok(count < 128 && bytes <= 8 << 20, `${count} messages have ${bytes} bytes`)
+  assert.deepEqual([first + count, cut], [140, 138])
+  const { content } = messages[0]
+  assert.deepEqual([content.routing_key, textOf(content).length, content.payload_bytes], ['139', 65_536, 70_000])
+  assert.deepEqual((await api(`traffic/messages?after=${version}`)).messages, [])
+  await assert.rejects(api(`traffic/messages/${content.id - 139}`), /404/)
+  assert.equal((await api('traffic/counts')).amqp.published, 140)
 })
 
 test("a stream's record has the id of its publish, and an ack keeps it", async (t) => {

@@ -13,6 +13,8 @@ import { Watched, shortenName } from './traffic-watch.js'
 const EVERY_MS = 1000
 /** The first rates come sooner. */
 const FIRST_MS = 500
+/** Above this many messages a second, the page draws less often, since it shares the processor with the app. */
+const [BUSY_RATE, BUSY_EVERY_MS] = [1000, 2000]
 
 /** Each point of the chart has two values for each of these. */
 const FAMILIES = /** @type {const} */ (['amqp', 'jms', 'all'])
@@ -62,7 +64,9 @@ class Counts extends Watched {
     this.rates.plot([...ratesOf('amqp'), ...ratesOf('jms'), ...ratesOf('amqp', 'jms')])
     ;[this.value, this.error, this.#loadedAt] = [value, null, Date.now()]
     this.changed()
-    return this.rates.of([]) === null ? FIRST_MS : EVERY_MS
+    const [published, delivered] = ratesOf('amqp', 'jms')
+    if (published === null || delivered === null) return FIRST_MS
+    return Math.max(published, delivered) > BUSY_RATE ? BUSY_EVERY_MS : EVERY_MS
   }
 }
 

@@ -69,7 +69,7 @@ export interface Recorded {
   jms: boolean
   /** Null if it has been only in the journal since it was first seen. */
   content: Exact | null
-  /** Null if it was published before the oldest recorded message, or by a Kafka client. */
+  /** Null if it was published before the oldest recorded message, under heavy load, or by a Kafka client. */
   origin: Origin | null
   steps: Step[]
   /** Of more than 128 steps, the first 64 and the last 64 are kept. */
@@ -84,6 +84,8 @@ export interface Changes {
   /** The number of the oldest message that the server has, and how many it has. */
   first: number
   count: number
+  /** When the server has last left a message out because of the load. */
+  skipped_at: number | null
   /** The number of the newest message that has changed and is not in `messages`. */
   cut: number | null
   messages: Recorded[]

@@ -14,10 +14,10 @@ const MESSAGES_MAX = 1000
 const BODY_BYTES_MAX = 2048
 /** The most changed messages that one request fetches. If more have changed, the copy has only these. */
 const CHANGES_MAX = 200
-/** With fewer changes than this in one answer, the copy is filled again. */
-const CALM_CHANGES = 50
+/** The same while that goes on. With fewer changes in one answer, the copy is filled again. */
+const BUSY_CHANGES_MAX = 50
 const EVERY_MS = 400
-const BUSY_EVERY_MS = 1000
+const BUSY_EVERY_MS = 1500
 
 class Traffic extends Watched {
   /** Of the running server. @type {Map<number, Recorded>} */ #current = new Map()
@@ -27,7 +27,9 @@ class Traffic extends Watched {
   #version = 0
   #needsRefill = false
   #isCalm = false
-  /** True while messages change faster than the page follows, so that it has only the newest. */ isPartial = false
+  #isCut = false
+  /** True if messages are missing from the list because of the load: the server or the page has left them out. */
+  isPartial = false
 
   constructor() {
     super()
@@ -57,7 +59,8 @@ class Traffic extends Watched {
 
   async ask() {
     const isRefill = this.#needsRefill && this.#isCalm
-    const [after, count] = isRefill ? [0, MESSAGES_MAX] : [this.#version, CHANGES_MAX]
+    const isBusy = this.#isCut && !this.#isCalm
+    const [after, count] = isRefill ? [0, MESSAGES_MAX] : [this.#version, isBusy ? BUSY_CHANGES_MAX : CHANGES_MAX]
     const query = `after=${after}&count=${count}&window=${MESSAGES_MAX}&truncate=${BODY_BYTES_MAX}`
     /** @type {import('./traffic-types.js').Changes} */
     const changes = await server.api('GET', `tabmq/traffic/messages?${query}`)
@@ -72,17 +75,20 @@ class Traffic extends Watched {
     const isFirst = !this.#version
     this.#version = changes.version
     this.#needsRefill = !isRefill && (isCut || this.#needsRefill)
-    this.#isCalm = changes.messages.length < CALM_CHANGES
-    this.isPartial = isCut || this.#needsRefill
+    this.#isCalm = changes.messages.length < BUSY_CHANGES_MAX
+    this.#isCut = isCut && !isFirst
     // A message that may have changed unseen would show a wrong outcome.
     const oldest = Math.max(changes.first, changes.first + changes.count - MESSAGES_MAX, (changes.cut ?? -1) + 1)
     const { size } = this.#current
     for (const [id, { number }] of this.#current) if (number < oldest) this.#current.delete(id)
     const isChanged = changes.messages.length > 0 || size !== this.#current.size || isFirst
     for (const message of changes.messages) this.#current.set(message.id, this.#joined(message))
+    const { isPartial } = this
+    const listedSince = Math.min(...[...this.#current.values()].map(({ at }) => at))
+    this.isPartial = isCut || this.#needsRefill || (changes.skipped_at ?? -Infinity) >= listedSince
     this.isLoaded = true
-    if (isChanged) this.#list()
-    return isCut && !isFirst ? BUSY_EVERY_MS : EVERY_MS
+    if (isChanged || isPartial !== this.isPartial) this.#list()
+    return this.#isCut ? BUSY_EVERY_MS : EVERY_MS
   }
 
   /** A stored message keeps its id through a restart, so its history goes on. @param {Recorded} message @returns {Recorded} */
@@ -120,7 +126,7 @@ class Traffic extends Watched {
 
   #list() {
     const current = [...this.#current.values()].sort((a, b) => a.number - b.number)
-    const earlier = this.isPartial ? [] : [...this.#earlier.values()].filter(({ id }) => !this.#current.has(id))
+    const earlier = this.#needsRefill ? [] : [...this.#earlier.values()].filter(({ id }) => !this.#current.has(id))
     this.#recent = [...earlier, ...current].slice(-MESSAGES_MAX)
     this.changed()
   }

@@ -13,3 +13,4 @@ mod memory;
 mod routing;
 mod settings;
 mod streams;
+mod traffic;
