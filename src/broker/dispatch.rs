@@ -37,6 +37,9 @@ impl Broker {
                     host: self.connections.host(from).to_owned(),
                 };
                 self.quotas.serves(&self.image, &client.client_id);
+                if let (Some(senders), Request::Produce(request)) = (&mut self.senders, &body) {
+                    senders.request(&self.image, token, &client.client_id, request);
+                }
                 self.serve_client(Asked { now, token, version, client: Some(client) }, body);
             }
         }

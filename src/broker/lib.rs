@@ -29,6 +29,7 @@ mod producer_ids;
 mod quotas;
 mod repeats;
 mod replay;
+mod senders;
 mod shares;
 mod shutdown;
 mod sleep;
@@ -41,6 +42,7 @@ use bytes::Bytes;
 pub use connections::{Conn, SEND_BUFFER_BYTES};
 pub use faults::{Fault, FaultSource};
 pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
+pub use senders::Sender;
 
 use tabmq_base::coded::Coded;
 use tabmq_base::config::BrokerConfig;
@@ -70,6 +72,7 @@ use markers::Markers;
 use metrics::Metrics;
 use producer_ids::ProducerIds;
 use quotas::Quotas;
+use senders::Senders;
 use verifier::Verifier;
 
 /// What a host reports to its broker.
@@ -216,6 +219,7 @@ pub struct Broker {
     markers: Markers,
     shares: Shares,
     metrics: Metrics,
+    senders: Option<Senders>,
     quotas: Quotas,
     faults: Faults,
     /// The controller that the other parts of this broker were last informed of.
@@ -275,6 +279,7 @@ impl Broker {
             markers: Markers::default(),
             shares: Shares::default(),
             metrics: Metrics::default(),
+            senders: None,
             quotas: Quotas::default(),
             faults: Faults::default(),
             known_controller: None,
@@ -548,6 +553,9 @@ impl Broker {
 
     /// Passes a reply to the sender of the request.
     fn answer(&mut self, now: Instant, token: ReplyToken, reply: Reply) {
+        if let Some(senders) = &mut self.senders {
+            senders.answered(&self.image, token, &reply);
+        }
         let Some(mut reply) = self.faults.pass(now, token, reply) else { return };
         self.metrics.answered(now, token);
         if let Some(Origin::Conn(place)) = self.origins.get(&token).cloned() {

@@ -102,6 +102,7 @@ impl BrokerHost {
         let opened = Store::of_config(&config, reserve).await;
         let (store, opened) = opened.map_err(|reason| crate::client::coded_error(&reason))?;
         let mut broker = Broker::new(broker_config, opened, clock::seed(), clock::now());
+        broker.watch_senders();
         broker.set_fault_source(faults::SOURCE);
         let inner = Rc::new_cyclic(|this| Inner {
             broker: RefCell::new(broker),
@@ -354,7 +355,7 @@ impl Inner {
         if self.reports.replace(self.reports.get() + 1).is_multiple_of(REPORTS_A_MEASUREMENT) {
             self.measure();
         }
-        self.page.post_metrics(&self.broker.borrow().metrics());
+        self.page.post_metrics(&self.broker.borrow());
     }
 
     /// Runs `action` later, if the broker still exists then.

@@ -10,6 +10,7 @@ use tabmq_base::coded::Coded;
 use tabmq_base::event::{ClusterEvent, StateKey};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
+use tabmq_broker::{Broker, Gauges, Meters, MetricsReport, RequestStats, Sender};
 
 use crate::names::name;
 
@@ -94,8 +95,16 @@ impl Page {
         }
     }
 
-    pub fn post_metrics(&self, metrics: &impl Serialize) {
-        self.post_report("metrics", metrics);
+    pub fn post_metrics(&self, broker: &Broker) {
+        #[derive(Serialize)]
+        struct Report<'a> {
+            meters: Meters,
+            gauges: Gauges,
+            requests: SortedMap<&'static str, RequestStats>,
+            producers: Vec<&'a Sender>,
+        }
+        let MetricsReport { meters, gauges, requests } = broker.metrics();
+        self.post_report("metrics", &Report { meters, gauges, requests, producers: broker.senders() });
     }
 
     pub fn post_report(&self, kind: &str, report: &impl Serialize) {

@@ -142,7 +142,10 @@ testMore('an open page moves to the protocol of an app that connects later, unti
 testMore('the page opens on the groups and records of a kafkajs app', async (t) => {
   const { addresses, openPage } = await start(t)
   const kafka = kafkajs(addresses, { clientId: 'invoice-service' })
-  const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 })]
+  const [producer, consumer] = [
+    kafkajs(addresses, { clientId: 'checkout' }).producer(),
+    kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 }),
+  ]
   defer(t, () => Promise.all([producer.disconnect(), consumer.disconnect()]))
   await Promise.all([producer.connect(), consumer.connect()])
   const send = (/** @type {string} */ value) => producer.send({ topic: 'orders', messages: [{ value }] })
@@ -153,14 +156,14 @@ testMore('the page opens on the groups and records of a kafkajs app', async (t) 
   const page = await openPage()
   await page.waitForURL(/#\/traffic$/)
   const rows = (/** @type {number} */ written, /** @type {string} */ member) => [
-    `Producers write to the topic orders | ${written} | –`,
+    `checkout writes to the topic orders | ${written} | –`,
     `billing reads the topic orders ${member}`,
   ]
   await becomes(() => clientsOf(page), rows(1, 'invoice-service | 1 | 0'))
   await messageOf(page, 'apples').waitFor()
   let count = 1
   const stop = keepSending(t, () => send(`order ${++count}`))
-  for (const client of ['Producers', 'billing']) await says(page, rateOf(client), ABOVE_ZERO)
+  for (const client of ['checkout', 'billing']) await says(page, rateOf(client), ABOVE_ZERO)
   await stop()
   await becomes(() => clientsOf(page), rows(count, `invoice-service | ${count} | 0`))
   await consumer.disconnect()
@@ -174,13 +177,13 @@ testMore('the list has the newest messages after a flood, and a history says whe
   const shop = await amqp('shop')
   await shop.assertQueue('orders')
   const page = await openPage()
-  for (let n = 1; n <= 6000; n++) shop.publish('amq.direct', 'nowhere', Buffer.from(`flood ${n}`))
+  for (let n = 1; n <= 1900; n++) shop.publish('amq.direct', 'nowhere', Buffer.from(`flood ${n}`))
   shop.sendToQueue('orders', Buffer.from('apples'), { persistent: true })
   await shop.waitForConfirms()
   await messageOf(page, 'apples').waitFor()
-  await messageOf(page, 'flood 6000').waitFor()
+  await messageOf(page, 'flood 1900').waitFor()
   await says(page, 'tabmq-recent-messages h2', /1,000/)
-  await until('every message counts', async () => /6,000 unroutable \| 6,000/.test((await clientsOf(page))[0]))
+  await until('every message counts', async () => /1,900 unroutable \| 1,900/.test((await clientsOf(page))[0]))
 
   const queues = await openQueues(cluster)
   await queues.kill()

@@ -7,7 +7,7 @@ const WINDOW_MS = 2000
  * @typedef {Record<string, number>} Numbers
  * @typedef {import('../index.js').MetricsReport} MetricsReport
  * @typedef {{ meters: Numbers, gauges: Numbers, requests: Record<string, { count: number, totalTimeMs: number,
- *   maxTimeMs: number }> }} Report
+ *   maxTimeMs: number }>, producers?: unknown[] }} Report
  */
 
 export class Metrics {
@@ -65,6 +65,8 @@ export class Metrics {
         all.totalTimeMs += totalTimeMs
         all.maxTimeMs = Math.max(all.maxTimeMs, maxTimeMs)
       }
+      // For the page's Traffic. It is not part of the API, so it is not enumerable.
+      Object.defineProperty(own, Symbol.for('tabmq.producers'), { value: last.report.producers })
       brokers[id] = own
     }
     return { ...cluster, brokers }

@@ -1,10 +1,11 @@
-// Kafka's rows of Traffic, from what the brokers report: the growth of each topic, commits, and the fetches of clients.
+// Kafka's rows of Traffic, from what the brokers report: the records of each client id, commits, and the fetches of clients.
 import { html } from 'lit'
 import { app, clusterTime } from '../../app.js'
 import { rich, t } from '../../i18n/index.js'
 import { Rates } from '../../queues/traffic-rates.js'
 import { endOf, lagOf } from '../../state/lag.js'
 import { readersOf } from '../topics/facts.js'
+import { producers } from './producers.js'
 
 /**
  * @typedef {import('./types.js').Row} Row
@@ -38,7 +39,8 @@ export class KafkaClients {
 
   instead = () => ''
   notice = () => ''
-  note = () => t('traffic.note.kafka')
+  note = () =>
+    `${t('traffic.note.kafka')} ${this.#found.some((row) => row.isPlaceholder) ? t('traffic.note.producers') : ''}`
   series = () => [t('traffic.written'), t('traffic.consumed')]
   chart = (/** @type {number} */ seconds) => this.#rates.chart(seconds, [0, 1])
 
@@ -54,8 +56,8 @@ export class KafkaClients {
       const link = html`<a href="#/topics/${encodeURIComponent(topic)}"><bdi>${topic}</bdi></a>`
       return {
         ...row,
-        name: kind === 'writes' ? t('traffic.producers') : row.name,
-        activity: rich(`traffic.kafka.${kind}`, { topic: link }),
+        name: row.isPlaceholder ? t('traffic.producers') : row.name || t('traffic.noClientId'),
+        activity: rich(`traffic.kafka.${row.isPlaceholder ? 'write' : kind}`, { topic: link }),
         rate: kind === 'waits' ? null : this.#rates.of(counts.map(([key]) => key)),
       }
     })
@@ -66,24 +68,56 @@ export class KafkaClients {
     const groups = [.../** @type {Map<string, Group>} */ (app.store.model.groups)].sort(([a], [b]) =>
       a.localeCompare(b),
     )
-    this.#found = [...topics.flatMap(producers), ...groups.flatMap(members), ...topics.flatMap(soleReaders)]
-    this.#rates.take(clusterTime(), new Map(this.#found.flatMap(({ counts }) => counts)))
-    /** @param {Found['kind']} wanted */
-    const rateOf = (wanted) =>
-      this.#rates.of(this.#found.flatMap(({ kind, counts }) => (kind === wanted ? counts.map(([key]) => key) : [])))
-    this.#rates.plot([rateOf('writes'), rateOf('reads')])
+    const named = producers()
+    const grown = topics.map(growth)
+    const written = grown.flatMap((all) => {
+      const own = named.filter(({ topic }) => topic === all.topic)
+      return own.length ? writers(all.topic, own) : all.total ? [all] : []
+    })
+    this.#found = [...written, ...groups.flatMap(members), ...topics.flatMap(soleReaders)]
+    this.#rates.take(clusterTime(), new Map([...grown, ...this.#found].flatMap(({ counts }) => counts)))
+    const rateOf = (/** @type {Found[]} */ rows) =>
+      this.#rates.of(rows.flatMap(({ counts }) => counts.map(([key]) => key)))
+    this.#rates.plot([rateOf(grown), rateOf(this.#found.filter(({ kind }) => kind === 'reads'))])
   }
 }
 
 /** @param {string} topic @returns {import('../../state/sources.js').Known[]} */
 const partitionsOf = (topic) => app.store.sources.partitions(topic)
 
-/** @param {string} topic @returns {Found[]} */
-function producers(topic) {
+/** All producers of a topic together. @param {string} topic @returns {Found} */
+function growth(topic) {
   const [key, ends] = [`topic ${topic}`, partitionsOf(topic).map(endOf)]
   const counts = ends.map((end, index) => /** @type {[string, number]} */ ([`${key} ${index}`, end]))
-  const row = { key, name: '', isPlaceholder: true, tags: [], total: sum(ends), backlog: null }
-  return row.total ? [{ ...row, kind: 'writes', topic, counts }] : []
+  return {
+    key,
+    name: '',
+    isPlaceholder: true,
+    kind: 'writes',
+    topic,
+    tags: [],
+    counts,
+    total: sum(ends),
+    backlog: null,
+  }
+}
+
+/** A row for each client id. @param {string} topic @param {import('./producers.js').Producer[]} reported @returns {Found[]} */
+function writers(topic, reported) {
+  return [...new Set(reported.map(({ clientId }) => clientId))].sort().map((name) => {
+    const [key, own] = [`producer ${topic} ${name}`, reported.filter(({ clientId }) => clientId === name)]
+    const counts = own.map(({ broker, records }) => /** @type {[string, number]} */ ([`${broker} ${key}`, records]))
+    return {
+      key,
+      name,
+      kind: 'writes',
+      topic,
+      tags: [],
+      counts,
+      total: sum(own.map((one) => one.records)),
+      backlog: null,
+    }
+  })
 }
 
 /** A row for each topic of a group. @param {[string, Group]} named @returns {Found[]} */

@@ -17,6 +17,8 @@ import { hrefOf, serverNotice, withoutValue } from '../queues/common.js'
 
 const JMS_VHOST = '/'
 const SUBSCRIPTION = 'subscription://'
+/** The names that the server gives to temporary queues. */
+const GENERATED = /^(amq\.gen-|temp-queue:\/\/)/
 const REPLY_TO = 'amq.rabbitmq.reply-to'
 const NO_COUNTS = { published: 0, unroutable: 0, delivered: 0, acked: 0, rejected: 0 }
 
@@ -37,7 +39,15 @@ export class QueueClients {
     this.#isJms = broker === 'activemq'
   }
 
-  watch = (/** @type {() => void} */ changed) => counts.watch(changed)
+  /** @param {() => void} changed */
+  watch(changed) {
+    // After a reload, the clients that the user has built in Play start with the first view of the queues.
+    const resume = async () => (await import('../../queues/clients.js')).resumeClients()
+    // The server's state shows a failure.
+    if (app.isPlayground && !server.absence) server.open().then(resume, () => {})
+    return counts.watch(changed)
+  }
+
   notice = serverNotice
   silence = () => counts.silence
   series = () => [t('traffic.published'), t('traffic.delivered')]
@@ -64,7 +74,9 @@ export class QueueClients {
       // A program that connects for each message would have a row for each.
       const who = client.named || !client.closed_at ? client.name : null
       for (const flow of this.#flowsOf(client)) {
-        const name = flow?.name.startsWith(REPLY_TO) ? REPLY_TO : flow?.name
+        // Each caller has a queue of its own for replies, and their sender would have a row for each.
+        const isReply = flow?.name.startsWith(REPLY_TO) || (flow?.exchange === '' && GENERATED.test(flow.name))
+        const name = isReply ? flow?.name.slice(0, 'amq.gen-'.length) : flow?.name
         const key = JSON.stringify([who, client.vhost, flow?.exchange, name, !flow])
         const group = groups.get(key) ?? { clients: [], flow, flows: [], keys: [] }
         groups.set(key, group)
@@ -125,10 +137,12 @@ export class QueueClients {
       unroutable > 0 && { text: t(`traffic.unroutable.${this.#broker}`, { count: unroutable }), isWarning: true },
     ]
     const isGone = !isNamed && Boolean(closedAt)
+    // Play draws the form's connection as the caller where it receives replies.
+    const isCaller = app.isPlayground && name === 'play' && flow?.exchange === null
     const isRest = flow?.exchange === null && !flow.name
     return {
       key,
-      name: !protocol ? t('traffic.management') : isGone ? t('traffic.closed') : name,
+      name: !protocol ? t('traffic.management') : isGone ? t('traffic.closed') : isCaller ? t('traffic.caller') : name,
       isPlaceholder: !protocol || isGone,
       activity: isRest ? t('traffic.others') : flow ? this.#activity(flow, protocol ? vhost : null) : t('traffic.idle'),
       tags: tags.filter((tag) => tag !== false),
@@ -160,6 +174,7 @@ export class QueueClients {
   #place(vhost, name) {
     const queue = this.#queues.get(JSON.stringify([vhost, name]))
     const href = queue && (this.#isJms ? path`#/destinations/${name}` : hrefOf('queue', queue.vhost, name))
+    if (GENERATED.test(name)) return named(t('traffic.temporary'), href)
     if (!name.startsWith(SUBSCRIPTION)) return rich('traffic.queue', { name: named(name, href) })
     if (!queue?.topics) return t('traffic.endedSubscription')
     return rich('traffic.topic', { name: named(queue.topics.replaceAll('topic://', ''), href) })

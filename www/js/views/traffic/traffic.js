@@ -19,6 +19,8 @@ useStyles('./traffic.css', import.meta.url)
 /** The time that the chart shows. */
 const CHART_SECONDS = 60
 const CHART_HEIGHT_PX = 130
+/** A table with more rows scrolls (traffic.css). */
+const ROWS_SHOWN = 12
 
 /** @param {number} value */
 const perSecond = (value) => t('charts.aSecond', { value: number(value, value < 10 ? 1 : 0) })
@@ -62,7 +64,11 @@ class Traffic extends View {
     return html`${head}${clients.notice()}
       <div class="traffic-top">
         <section class="panel" data-clients>
-          <h2>${t('traffic.clients')} ${lastKnown(clients.silence())}</h2>
+          <h2>
+            ${t('traffic.clients')}
+            ${rows.length > ROWS_SHOWN ? html`<span class="rate">${t('traffic.rows', { count: rows.length })}</span>` : ''}
+            ${lastKnown(clients.silence())}
+          </h2>
           <tabmq-table
             label=${t('traffic.clients')}
             .rows=${rows}

@@ -1,0 +1,163 @@
+//! Which clients have written which records, for the page. A record does not name its sender, but its Produce request does.
+
+use std::collections::VecDeque;
+
+use serde::Serialize;
+
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{TopicId, TopicName};
+use tabmq_controller::MetadataImage;
+use tabmq_effects::{Reply, ReplyToken};
+use tabmq_protocol::Response;
+use tabmq_protocol::batch::BatchHeader;
+use tabmq_protocol::messages::ProduceRequest;
+
+use super::Broker;
+
+/// The most pairs of a client id and a topic. The one that has written longest ago makes room.
+const SENDERS_MAX: usize = 100;
+/// The most runs of each.
+const RUNS_MAX: usize = 64;
+/// The most characters of a client id.
+const CLIENT_ID_CHARS_MAX: usize = 100;
+
+/// What the clients with one id have written to one topic, in the partitions that this broker has led since its start.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Sender {
+    client_id: String,
+    topic: TopicName,
+    #[serde(skip)]
+    topic_id: TopicId,
+    /// The acknowledged records, and those with acks=0.
+    records: u64,
+    /// The last runs of consecutive records, oldest first: the partition, the first offset, and the offset after the last.
+    runs: VecDeque<(i32, i64, i64)>,
+}
+
+/// A batch whose request has no response yet.
+#[derive(Debug, Clone)]
+struct Batch {
+    topic_id: TopicId,
+    partition: i32,
+    records: i64,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Senders {
+    /// The one that has written last is last.
+    all: Vec<Sender>,
+    waiting: SortedMap<ReplyToken, (String, Vec<Batch>)>,
+}
+
+impl Senders {
+    pub fn request(
+        &mut self,
+        image: &MetadataImage,
+        token: ReplyToken,
+        client_id: &str,
+        request: &ProduceRequest,
+    ) {
+        let mut batches = Vec::new();
+        for topic in &request.topic_data {
+            let Some(topic_id) = id_of(image, topic.name.as_str(), TopicId(topic.topic_id)) else { continue };
+            for partition in &topic.partition_data {
+                let header = partition.records.as_deref().and_then(|bytes| BatchHeader::parse(bytes).ok());
+                batches.extend(header.map(|it| Batch {
+                    topic_id,
+                    partition: partition.index,
+                    records: it.record_count.into(),
+                }));
+            }
+        }
+        self.waiting.insert(token, (client_id.chars().take(CLIENT_ID_CHARS_MAX).collect(), batches));
+    }
+
+    pub fn answered(&mut self, image: &MetadataImage, token: ReplyToken, reply: &Reply) {
+        let Some((client_id, batches)) = self.waiting.remove(&token) else { return };
+        match reply {
+            Reply::None => batches.iter().for_each(|batch| self.add(image, &client_id, batch, None)),
+            Reply::Response(Response::Produce(response)) => {
+                // The answers are mostly in the order of the request, so each search begins where the last has ended.
+                let mut at = 0;
+                for topic in &response.responses {
+                    let topic_id = id_of(image, topic.name.as_str(), TopicId(topic.topic_id));
+                    for answer in topic.partition_responses.iter().filter(|answer| answer.error_code == 0) {
+                        let is_meant = |at: &usize| {
+                            Some(batches[*at].topic_id) == topic_id && batches[*at].partition == answer.index
+                        };
+                        let Some(found) = (at..batches.len()).chain(0..at).find(is_meant) else { continue };
+                        at = found;
+                        self.add(
+                            image,
+                            &client_id,
+                            &batches[found],
+                            Some(answer.base_offset).filter(|it| *it >= 0),
+                        );
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn add(&mut self, image: &MetadataImage, client_id: &str, batch: &Batch, first: Option<i64>) {
+        let &Batch { topic_id, partition, records } = batch;
+        let Some(topic) = image.topic(topic_id) else { return };
+        let mut sender =
+            match self.all.iter().rposition(|it| it.topic_id == topic_id && it.client_id == client_id) {
+                Some(at) => self.all.remove(at),
+                None => Sender {
+                    client_id: client_id.to_owned(),
+                    topic: topic.name.clone(),
+                    topic_id,
+                    records: 0,
+                    runs: VecDeque::new(),
+                },
+            };
+        sender.add(partition, first, records);
+        if self.all.len() == SENDERS_MAX {
+            self.all.remove(0);
+        }
+        self.all.push(sender);
+    }
+}
+
+impl Sender {
+    fn add(&mut self, partition: i32, first: Option<i64>, records: i64) {
+        if let Some(first) = first {
+            match self.runs.iter_mut().rfind(|run| run.0 == partition) {
+                // An idempotent producer has sent the batch again.
+                Some((_, from, to)) if (*from..*to).contains(&first) => return,
+                Some((_, _, to)) if *to == first => *to += records,
+                _ => {
+                    if self.runs.len() == RUNS_MAX {
+                        self.runs.pop_front();
+                    }
+                    self.runs.push_back((partition, first, first + records));
+                }
+            }
+        }
+        self.records += records.max(0) as u64;
+    }
+}
+
+/// A request names a topic by its name or by its id.
+fn id_of(image: &MetadataImage, name: &str, id: TopicId) -> Option<TopicId> {
+    if name.is_empty() { Some(id) } else { image.topic_id(&TopicName::from(name)) }
+}
+
+impl Broker {
+    /// From now on, notes which clients write records.
+    pub fn watch_senders(&mut self) {
+        self.senders.get_or_insert_default();
+    }
+
+    /// Those that have written to topics that still exist, since `watch_senders`.
+    pub fn senders(&self) -> Vec<&Sender> {
+        let all = self.senders.iter().flat_map(|senders| &senders.all);
+        all.filter(|sender| self.image.topic(sender.topic_id).is_some()).collect()
+    }
+}
