@@ -29,6 +29,7 @@ const BENCHMARKS = {
   salvage: { what: 'the memory of `tabmq salvage` for 1 GB', seconds: 90, printsOnly: true },
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
   activemq: { what: 'STOMP and JMS with tabmq and with ActiveMQ (needs Java and Maven)', seconds: 150, prepares: true },
+  traffic: { what: 'the cost of recording and showing traffic; scrolling a long queue', seconds: 140 },
   rust: { what: 'the Rust API beside the JavaScript API', seconds: 60, prepares: true },
   transactions: { what: 'transactions beside plain sends, share groups beside consumer groups', seconds: 35 },
   failover: { what: 'from a killed leader to the next ack', seconds: 40 },
