@@ -243,6 +243,8 @@ testMore('each snippet for RabbitMQ and for ActiveMQ runs, and does what its nam
     stompRpc: /10 cubed is 1000/,
   })
   await Promise.all([amqp, stomp])
+  await switchTo(pages[0], 'activemq')
+  await says(pages[0], '.code-picture', /^(?!.*tasks).*its queues and messages will appear here/)
 })
 
 test("the picture beside the code shows the program's messages, and Stop closes its connections", async (t) => {

@@ -25,6 +25,7 @@ export default {
     'The code runs against this cluster, with the API of kafkajs. These names are predefined: kafka, Kafka, cluster (kill, stop, start, addBroker, decommission, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes and Partitioners.',
   'code.about.activemq':
     "Import from '@stomp/stompjs'. Every brokerURL leads to this cluster's queue server, which needs no login. The names kafka, cluster, signal and sleep(ms) are predefined.",
+  'code.vhost': 'The virtual host “code” is created when a program first connects to it.',
   'code.worker':
     "Your code runs as a module in a worker, so await works anywhere, and an infinite loop won't freeze the page.",
   'code.picture': "The program's messages",

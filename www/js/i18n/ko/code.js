@@ -25,6 +25,7 @@ export default {
     '코드는 kafkajs의 API로 이 클러스터에서 실행됩니다. 미리 정의된 이름은 kafka, Kafka, cluster(kill, stop, start, addBroker, decommission, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes, Partitioners입니다.',
   'code.about.activemq':
     "'@stomp/stompjs'에서 import하세요. 어떤 brokerURL을 쓰든 이 클러스터의 큐 서버에 연결되며, 로그인은 필요 없습니다. kafka, cluster, signal, sleep(ms)도 쓸 수 있습니다.",
+  'code.vhost': '가상 호스트 “code”는 프로그램이 처음 연결할 때 만들어집니다.',
   'code.worker':
     '코드는 워커에서 모듈로 실행되므로 어디서나 await를 쓸 수 있고, 무한 루프가 있어도 페이지가 멈추지 않습니다.',
   'code.picture': '프로그램의 메시지',

@@ -136,12 +136,11 @@ class Code extends View {
         <details>
           <summary>${t('code.help')}</summary>
           <p class="hint">
-            ${this.broker === 'rabbitmq' ? `${t('queues.code.lead')} ${t('queues.code.hint')}` : t(`code.about.${this.broker}`)}
+            ${this.broker === 'rabbitmq' ? `${t('queues.code.lead')} ${t('queues.code.hint')} ${t('code.vhost')}` : t(`code.about.${this.broker}`)}
             ${t('code.worker')}
           </p>
         </details>
       </section>
-      <section class="code-picture" aria-label=${t('code.picture')}>${this.#picture()}</section>
       <section class="panel code-output">
         <div class="row middle">
           <h2>${t('code.output')}</h2>
@@ -172,7 +171,8 @@ class Code extends View {
             ${this.#shown.map(({ at, level, text, line }) => html`<li class=${level}>${stamp(at)}<span>${line ? html`<button type="button" class="quiet at" data-line=${line} @click=${() => this.#editor.goTo(line)}>${t('code.line', { line: String(line) })}</button> ` : nothing}${text}</span></li>`)}
           </ol>
         </div>
-      </section>`
+      </section>
+      <section class="code-picture" aria-label=${t('code.picture')}>${this.#picture()}</section>`
   }
 
   #picture() {

@@ -3,8 +3,13 @@ import { server } from '../../../queues/server.js'
 
 /** The name of these connections. */
 export const CONNECTION = 'Code'
+/** The snippets' virtual host. In `/`, their queues would also be ActiveMQ's. */
+const SNIPPETS_VHOST = 'code'
 /** The class and method of AMQP's connection.open, whose first argument is the virtual host. */
 const OPEN = [0, 10, 0, 40]
+
+/** A second connection must wait for the permissions, too. */
+let adding = Promise.resolve()
 
 /**
  * Rejects if there is no queue server.
@@ -20,10 +25,12 @@ export async function relay({ port, protocol }, ended, opened) {
     const pass = (to, data) => to.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
     let isOpen = protocol !== 'amqp'
     other.onmessage = ({ data }) => pass(port, data)
-    port.onmessage = ({ data }) => {
+    port.onmessage = async ({ data }) => {
       const vhost = isOpen || typeof data !== 'object' ? null : vhostIn(new Uint8Array(data))
-      if (vhost !== null) opened(vhost)
       isOpen ||= vhost !== null
+      // The client waits for the answer to this frame. If the virtual host is still missing, that answer says so.
+      if (vhost === SNIPPETS_VHOST) await (adding = adding.then(addSnippetsVhost).catch(() => {}))
+      if (vhost !== null) opened(vhost)
       pass(other, data)
     }
     ended.addEventListener('abort', () => {
@@ -34,6 +41,14 @@ export async function relay({ port, protocol }, ended, opened) {
     port.postMessage(null)
     throw error
   }
+}
+
+async function addSnippetsVhost() {
+  /** @type {{ name: string }[]} */
+  const vhosts = await server.api('GET', 'vhosts')
+  if (vhosts.some(({ name }) => name === SNIPPETS_VHOST)) return
+  await server.api('PUT', `vhosts/${SNIPPETS_VHOST}`)
+  await server.api('PUT', `permissions/${SNIPPETS_VHOST}/guest`, { configure: '.*', write: '.*', read: '.*' })
 }
 
 /** The virtual host if one of these frames opens the connection; otherwise null. @param {Uint8Array} bytes */

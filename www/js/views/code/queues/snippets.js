@@ -8,7 +8,7 @@ export const SNIPPETS = [
 // prefetch of 1, the faster one gets more.
 import amqp from 'amqplib'
 
-const url = 'amqp://localhost'
+const url = 'amqp://localhost/code'
 const connection = await amqp.connect(url)
 const channel = await connection.createConfirmChannel()
 await channel.assertQueue('tasks', { durable: true })
@@ -44,7 +44,8 @@ console.log('8 tasks are confirmed')
 // binding matches its routing key.
 import amqp from 'amqplib'
 
-const connection = await amqp.connect('amqp://localhost')
+const url = 'amqp://localhost/code'
+const connection = await amqp.connect(url)
 const channel = await connection.createConfirmChannel()
 await channel.assertExchange('logs', 'topic')
 const bindings = {
@@ -88,7 +89,8 @@ await connection.close()
 // rounds.
 import amqp from 'amqplib'
 
-const connection = await amqp.connect('amqp://localhost')
+const url = 'amqp://localhost/code'
+const connection = await amqp.connect(url)
 const channel = await connection.createChannel()
 await channel.assertQueue('mail', {
   deadLetterExchange: '',
@@ -128,7 +130,7 @@ import { AMQPWebSocketClient } from '@cloudamqp/amqp-client'
 
 const connection = await new AMQPWebSocketClient(
   'ws://localhost:15670',
-  '/',
+  'code',
   'guest',
   'guest'
 ).connect()
