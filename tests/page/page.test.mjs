@@ -234,9 +234,7 @@ testMore(
     await drop('people.zip', Buffer.from(zipSync(unzipSync(broken))))
     await page.fill('[data-form=import] [name=topic]', 'broken')
     await page.click('[data-form=import] button.primary')
-    await until('a changed record is refused', async () =>
-      /Not imported\. people-\d\/0{20}\.log, byte 0: the checksum is/.test(await note()),
-    )
+    await says(page, '[data-note=file]', /Not imported\. people-\d\/0{20}\.log, byte 0: the stored checksum is/)
 
     await drop('people.zip', zip)
     await until('the files are counted', async () => /people\.zip: 24 files of a topic\./.test(await note()))
