@@ -15,8 +15,9 @@ const CATALOGUES = { en, ko }
 /** A sentence of the catalogue with these parameters. @param {'en' | 'ko'} lang @param {string} key @param {Record<string, string | number>} [facts] */
 const sentence = (lang, key, facts = {}) =>
   new RegExp(
-    CATALOGUES[lang][key]
+    (CATALOGUES[lang][key].other ?? CATALOGUES[lang][key])
       .replace(/[.*+?^$()|[\]\\]/g, '\\$&')
+      .replace(/\{\w+:([^{}|]*)\\\|([^{}]*)\}/g, '(?:$1|$2)')
       .replace(/\{([가-힣]+)\/([가-힣]+)\}/g, '(?:$1|$2)')
       .replace(/\{(\w+)\}/g, (_, name) => (facts[name] === undefined ? '.+?' : String(facts[name]))),
   )
@@ -24,7 +25,7 @@ const sentence = (lang, key, facts = {}) =>
 /** The state of a cluster whose first brokers are voters. @param {{ voters: number, brokers?: number }} size */
 function clusterOf({ voters, brokers = voters }) {
   const model = new ClusterModel()
-  const source = { role: 'owner' }
+  const source = { role: 'owner', can: () => true }
   const cuts = new Set()
   const store = { model, source, link: (from, to) => ({ cut: cuts.has(`${from}>${to}`), delayMs: 0, lossRatio: 0 }) }
   const sources = new Sources(/** @type {any} */ (store))

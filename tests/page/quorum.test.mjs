@@ -15,7 +15,7 @@ function clusterOf(count, settings) {
   const links = new Map()
   const store = /** @type {any} */ ({
     model,
-    source: { role: 'owner', cluster: { settings } },
+    source: { role: 'owner', can: () => true, cluster: { settings } },
     link: (from, to) => ({ ...SOUND, ...links.get(`${from}>${to}`) }),
     refuses: () => false,
   })
