@@ -26,6 +26,8 @@ await addTexts('queues-sentences')
 
 const TEXT_MAX = 40
 const NAMES_MAX = 3
+/** A name of up to so many characters stays on one line. */
+const UNBROKEN_MAX = 20
 /** The most messages that are remembered until their route is heard. */
 const UNROUTED_MAX = 50
 
@@ -105,7 +107,8 @@ export class Sentence {
   /** A name within a sentence, in its colour of the picture. @param {string | undefined} name none for an unknown consumer */
   named(name) {
     if (!name) return t('queues.aConsumer')
-    return html`<bdi class="pic-name ${this.stage.picture?.colours.get(name) ?? ''}">${name}</bdi>`
+    const colour = this.stage.picture?.colours.get(name) ?? ''
+    return html`<bdi class="pic-name ${colour} ${name.length <= UNBROKEN_MAX ? 'short' : ''}">${name}</bdi>`
   }
 
   /** @param {string} queue */
