@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import { inMotion } from '../../../www/js/views/lab/flights.js'
 import { MOTION, openChromium, startSite } from '../../support/browser.mjs'
-import { becomes, says, violations } from '../../support/page.mjs'
+import { becomes, closeDialogs, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { overflows, reaches, scrub, visit } from './tools.mjs'
 
@@ -153,7 +153,12 @@ test('messages run from left to right in both pictures, and each opens by mouse 
     globalThis.opened = []
     document.addEventListener('open-message', (event) => globalThis.opened.push(Reflect.get(event, 'detail')), true)
   })
-  const lastOpened = () => page.evaluate(() => globalThis.opened.at(-1))
+  /** Closes the viewer, and tells which message it was opened for. */
+  const lastOpened = async () => {
+    await page.waitForSelector('dialog[open]')
+    await closeDialogs(page)
+    return page.evaluate(() => globalThis.opened.at(-1))
+  }
   const focused = () => page.evaluate(() => document.activeElement.textContent.trim())
   for (const selector of ['.pic-cell', '.pic-received li'])
     await becomes(() => inReadingOrder(page, selector), ['#1', '#2', '#3', '#4'])
