@@ -9,7 +9,7 @@ import { workload } from '../rabbitmq/workload.js'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-const FLOW = { count: sized(40_000, 500) }
+const FLOW = { count: sized(30_000, 500) }
 const BACKLOG = sized(100_000, 2000)
 /** The page's start does not count. */
 const SETTLE_MS = sized(1000, 1)
