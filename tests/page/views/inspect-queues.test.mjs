@@ -102,6 +102,15 @@ test("a queue's page follows a message from its sender to its dead letter, and a
   await pick(page, 'queue', MARKUP)
   await tells(page, history)
   await says(page, '[data-part=headers]', /x-death .*"reason": "rejected".*x-first-death-reason/)
+  await page.click('[data-do=resend]')
+  await submit(page, { value: 'fixed' })
+  for (const _ of ['the JSON', 'the bytes']) cook.ack(await next())
+  const { content, fields, properties } = await next()
+  assert.deepEqual(
+    [String(content), fields.exchange, fields.routingKey, properties.headers],
+    ['fixed', 'orders', 'food.x', {}],
+    'a dead letter is resent as it was published',
+  )
   await page.click('[data-do=move-message]')
   await submit(page, { queue: 'copy' })
   await tells(page, [...history, 'It was moved out of its queue.', 'It went to the queue copy.'])

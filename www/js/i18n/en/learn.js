@@ -108,6 +108,7 @@ export default {
   'lessons.settings': 'The result of each setting',
   'lessons.because': 'Setting: {setting}',
   'lessons.choose': 'When to choose {label}',
+  'lessons.otherBroker': 'Watch the same with {label}',
   'lessons.other': 'Try another setting: {label}',
   'lessons.figures': 'Compare the figures',
   'lessons.watch': 'Watch',

@@ -99,6 +99,7 @@ export default {
   'lessons.settings': '설정별 결과',
   'lessons.because': '설정: {setting}',
   'lessons.choose': '이럴 때는 {label}',
+  'lessons.otherBroker': '{label}에서도 보기',
   'lessons.other': '다른 설정으로 해 보기: {label}',
   'lessons.figures': '숫자로 비교하기',
   'lessons.watch': '재생',

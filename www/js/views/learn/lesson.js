@@ -179,12 +179,13 @@ export class LessonView extends Part {
     const { id, lesson, run, step, isShort } = place
     const other = (run + 1) % lesson.runs.length
     const offersOther = !lesson.steps[step] && other !== run
+    const label = offersOther ? said(lesson.runs[other].label) : ''
     return html`<div class="lesson-buttons">
       <button type="button" class="primary" data-do="next" @click=${() => this.#next()}>
         <bdi>${onward(place).label}</bdi> →
       </button>
       ${step ? html`<button type="button" class="quiet" data-do="previous" @click=${() => this.#back()}>${t('lessons.back')}</button>` : ''}
-      ${offersOther ? html`<a data-do="other" href=${addressOf({ ...place, step: 0, run: other })}>${t('lessons.other', { label: said(lesson.runs[other].label) })}</a>` : ''}
+      ${offersOther ? html`<a data-do="other" href=${addressOf({ ...place, step: 0, run: other })}>${lesson.runs[other].advice ? t('lessons.otherBroker', { label }) : t('lessons.other', { label })}</a>` : ''}
       ${isShort ? html`<small>${t('lessons.onPath', { number: SHORT_PATH.indexOf(id) + 1, count: SHORT_PATH.length })}</small>` : ''}
     </div>`
   }

@@ -165,3 +165,18 @@ export function deathsOf(content) {
     return [{ queue, reason, count: Number(count) || 1, time: Number(time) }]
   })
 }
+
+/**
+ * A dead letter of AMQP as it was first published, without what its deaths have added. Null for any other message.
+ * @param {Content} content @returns {Content | null}
+ */
+export function beforeDeaths(content) {
+  if (!deathsOf(content).length) return null
+  const [type, table] = /** @type {[string, Header[]][]} */ (headerOf(content, 'x-death')?.[2]).at(-1) ?? []
+  const fields = new Map(type === 'table' ? table?.map(([name, , value]) => [plain(name), value]) : [])
+  const [exchange, keys] = [fields.get('exchange'), fields.get('routing-keys')]
+  const key = Array.isArray(keys) && Array.isArray(keys[0]) ? keys[0][1] : null
+  if (typeof exchange !== 'string' || typeof key !== 'string') return null
+  const headers = content.headers?.filter(([name]) => !/^x-(death$|(first|last)-death-)/.test(plain(name))) ?? null
+  return { ...content, exchange, routing_key: key, headers }
+}

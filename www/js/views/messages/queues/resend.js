@@ -5,7 +5,7 @@ import { t } from '../../../i18n/index.js'
 import { field, needed, wholeNumber } from '../../../kit/field.js'
 import { Data, resend } from '../resend.js'
 import { publish } from './api.js'
-import { INTEGERS, TYPES, bodyOf, editedText, plain, typeName, valueOf } from './exact.js'
+import { INTEGERS, TYPES, beforeDeaths, bodyOf, editedText, plain, typeName, valueOf } from './exact.js'
 import { destinationOf, diedIn, headerText, isReserved } from './jms.js'
 
 /**
@@ -61,8 +61,10 @@ export function jmsHeaders(content) {
   ]
 }
 
-/** @param {import('../open.js').QueueRef} ref @param {Content} content */
-export function resendMessage({ vhost, jms = false }, content) {
+/** @param {import('../open.js').QueueRef} ref @param {Content} shown */
+export function resendMessage({ vhost, jms = false }, shown) {
+  // Sent as it is, a dead letter would go straight back to the dead-letter queue.
+  const content = (!jms && beforeDeaths(shown)) || shown
   const body = new Data({
     name: 'value',
     label: t('messages.body'),
@@ -137,7 +139,8 @@ export function resendMessage({ vhost, jms = false }, content) {
       renamed: ([, type, value], name) => /** @type {Header} */ ([name, type, value]),
     },
     fields: (form, headers) =>
-      html`<div class="row">${target(form)}</div>
+      html`${content === shown ? '' : html`<p class="note">${t('messages.asPublished')}</p>`}
+        <div class="row">${target(form)}</div>
         ${body.view(form, 'textarea')} ${headers}
         <details data-more="properties">
           <summary>${t(jms ? 'records.headers' : 'messages.properties')}</summary>
