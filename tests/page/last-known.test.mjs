@@ -202,7 +202,7 @@ testMore(
     for (const lang of /** @type {const} */ (['en', 'ko'])) {
       await page.selectOption('select[name=lang]', lang)
       // Play has its own sentence for it, and the Lab and the lessons have brokers of their own.
-      for (const name of 'produce topics records groups transactions charts network code share'.split(' ')) {
+      for (const name of 'produce topics records groups transactions charts network code traffic'.split(' ')) {
         const view = `#/${name}`
         await show(page, view)
         await says(page, '[data-condition]', sentence(lang, 'condition.majority', { up: 1, count: 3, majority: 2 }))

@@ -75,7 +75,7 @@ test(
     await page.fill('[name=partitions]', '2')
     await page.fill('[name=replicas]', '2')
     await until('two replicas of which two must be in sync', async () =>
-      /if one replica is down/.test(await page.textContent('[data-form=create] [data-unsafe]').catch(() => '')),
+      /as soon as one replica is down/.test(await page.textContent('[data-form=create] [data-unsafe]').catch(() => '')),
     )
     await page.fill('[name=replicas]', '1')
     await until('one replica', async () =>
