@@ -93,7 +93,7 @@ testMore("the page asks before it upgrades an app's cluster, and then deletes no
   const { contents, databases } = await storedBy('d79f899')
   const { site, browser, page } = await withDatabases(t, databases)
   const visit = await openPage(browser, site, { query: 'lang=en&name=shop', view: 'topics' })
-  await says(visit, '[data-failure=older]', /Another program has made shop/)
+  await says(visit, '[data-failure=older]', /Another program created shop/)
   assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
   await picture(visit, 'older-version.png')
   await visit.click('[data-do=upgrade]')

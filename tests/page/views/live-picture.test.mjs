@@ -184,7 +184,7 @@ testMore('Play is true in a second tab and after a reload, and draws nothing whi
       .first()
       .waitFor()
     await tab.click('.play-ledger summary')
-    await says(tab, '.ledger-verdict', /^This tab has sent no record to this topic\. The count began at/)
+    await says(tab, '.ledger-verdict', /^This tab has not sent any records to this topic\. Counting began at/)
     await send(tab, text)
     await arrives(tab, text)
     await says(tab, '.ledger-verdict.good', /^The one acknowledged record of this tab is not lost/)

@@ -137,8 +137,8 @@ export default {
     one: 'One record from this tab is waiting for its acknowledgement.',
     other: '{count} records from this tab are waiting for their acknowledgements.',
   },
-  'live.headline.nothing': 'This tab has sent no record to this topic.',
-  'live.ledger.scope': 'The count began at {since}, when the page was loaded.',
+  'live.headline.nothing': 'This tab has not sent any records to this topic.',
+  'live.ledger.scope': 'Counting began at {since}, when the page was loaded.',
   'live.ledger.limits':
     'The ledger leaves out transactions, and clients in other tabs, in programs and under Code. Records removed by retention or compaction do not count as lost. A loss stays counted even if an unclean election brings the record back.',
   'play.say.noRecord': 'Click a partition that has messages to see its newest one.',

@@ -91,7 +91,7 @@ export default {
   'start.reloaded.text': 'When both tabs have the same version, they share the cluster.',
   'start.reloaded.do': 'Reload this tab',
   'start.newer': 'A newer version of tabmq has written {cluster}. This page leaves its data as it is.',
-  'start.older': 'Another program has made {cluster}, with an earlier version of tabmq. Nothing was changed.',
+  'start.older': 'Another program created {cluster} with an earlier version of tabmq. Nothing was changed.',
   'start.upgrade.text': 'All data is kept, but programs with the earlier version cannot open {cluster} afterwards.',
   'start.upgrade.do': 'Upgrade and open',
   'start.update.text': 'The browser may have kept an older copy of this page.',
