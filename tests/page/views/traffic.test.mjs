@@ -81,7 +81,7 @@ test('the page opens on what an amqplib app has done, and follows it', async (t)
     () => clientsOf(page),
     [
       '<b>shop</b> publishes to the exchange amq.topic 1 unroutable | 4 | –',
-      'Closed connections publishes to the queue audit | 1 | –',
+      'An unnamed client publishes to the queue audit disconnected | 1 | –',
       'invoice-service consumes from the queue orders 1 unacked | 2 | 1',
       'No consumer for the queue audit | – | 1',
     ],

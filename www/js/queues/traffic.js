@@ -58,7 +58,7 @@ class Traffic extends Watched {
   }
 
   async ask() {
-    const isRefill = this.#needsRefill && this.#isCalm
+    const isRefill = !this.#version || (this.#needsRefill && this.#isCalm)
     const isBusy = this.#isCut && !this.#isCalm
     const [after, count] = isRefill ? [0, MESSAGES_MAX] : [this.#version, isBusy ? BUSY_CHANGES_MAX : CHANGES_MAX]
     const query = `after=${after}&count=${count}&window=${MESSAGES_MAX}&truncate=${BODY_BYTES_MAX}`

@@ -128,10 +128,11 @@ export class QueueClients {
     const own = queue?.consumers.filter(({ connection }) => open.some(({ id }) => id === connection)) ?? []
     const [unacked, rejected] = [sum(own, (one) => one.unacked), sum(flows, (one) => one.counts.rejected)]
     const unroutable = sum(flows, (one) => one.counts.unroutable)
+    const connections = open.length || (isNamed ? 1 : clients.length)
     const tags = [
       ...this.#hostTag(protocol ? vhost : JMS_VHOST),
-      open.length > 1 && { text: t('traffic.connections', { count: open.length }) },
-      !open.length && isNamed && { text: t('traffic.disconnected') },
+      connections > 1 && { text: t('traffic.connections', { count: connections }) },
+      !open.length && { text: t('traffic.disconnected') },
       unacked > 0 && { text: t('traffic.unacked', { count: unacked }) },
       rejected > 0 && { text: t('traffic.rejected', { count: rejected }), isWarning: true },
       unroutable > 0 && { text: t(`traffic.unroutable.${this.#broker}`, { count: unroutable }), isWarning: true },

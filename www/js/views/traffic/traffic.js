@@ -1,7 +1,7 @@
 // Traffic: who publishes and consumes what, how fast, and the newest messages. There is one element for each broker.
 import { html } from 'lit'
 import { app } from '../../app.js'
-import { addTexts, number, t } from '../../i18n/index.js'
+import { addTexts, number, t, time } from '../../i18n/index.js'
 import '../../kit/chart.js'
 import { emptyState } from '../../kit/parts.js'
 import { useStyles } from '../../kit/styles.js'
@@ -61,6 +61,11 @@ class Traffic extends View {
     if (!clients || instead) return html`${head}${instead}`
     const rows = clients.rows()
     const series = clients.series().map((label) => ({ label, show: perSecond }))
+    const data = clients.chart(CHART_SECONDS)
+    const title = t(this.broker === 'kafka' ? 'traffic.rate.records' : 'traffic.rate.messages')
+    // The chart begins with the view, so its highest rate says nothing of earlier messages.
+    const first = data[0][1] ?? 0
+    const isShort = first > 0 && Number(data[0].at(-1)) - first < CHART_SECONDS - 5
     return html`${head}${clients.notice()}
       <div class="traffic-top">
         <section class="panel" data-clients>
@@ -80,10 +85,10 @@ class Traffic extends View {
         </section>
         <section class="panel" data-chart="traffic">
           <tabmq-chart
-            .title=${t(this.broker === 'kafka' ? 'traffic.rate.records' : 'traffic.rate.messages')}
+            .title=${isShort ? t('traffic.rate.since', { title, time: time(first * 1000) }) : title}
             .height=${CHART_HEIGHT_PX}
             .series=${series}
-            .data=${clients.chart(CHART_SECONDS)}
+            .data=${data}
           ></tabmq-chart>
         </section>
         <tabmq-recent-messages broker=${this.broker}></tabmq-recent-messages>
