@@ -138,7 +138,7 @@ await take('lab')
 
 await page.setViewportSize({ width: 1280, height: 800 })
 await page.goto(`${site.url}/pages/shop.html`)
-await page.frameLocator('iframe').locator('.pic-cell').nth(8).waitFor()
+await page.frameLocator('iframe').locator('.virtual-row').nth(3).waitFor()
 await take('devtools')
 await context.close()
 await site.close()

@@ -1,6 +1,5 @@
 // tabmq/devtools: a panel that shows an app's cluster. Importing this file does nothing else.
-import { recordTraffic } from './amqp/shims/recorders.js'
-import { QUEUE_LINK, TabmqOptionError, by, check, flag, flattened, oneOf, text } from './base/index.js'
+import { QUEUE_LINK, TabmqOptionError, by, check, flag, flattened, oneOf, recordTraffic, text } from './base/index.js'
 import { CORE_PARTS, PageFrame, checkCluster, createDock, pageUrl } from './embed/index.js'
 
 /** The function that unmounts the panel in each target. The docked panel's key is the document. @type {WeakMap<Node, () => void>} */

@@ -160,7 +160,9 @@ testMore('the page opens on the groups and records of a kafkajs app', async (t) 
     `billing reads the topic orders ${member}`,
   ]
   await becomes(() => clientsOf(page), rows(1, 'invoice-service | 1 | 0'))
-  await messageOf(page, 'apples').waitFor()
+  await messageOf(page, 'apples').click()
+  await says(page, '[data-history]', /Producer checkout sent the record/)
+  await page.keyboard.press('Escape')
   let count = 1
   const stop = keepSending(t, () => send(`order ${++count}`))
   for (const client of ['checkout', 'billing']) await says(page, rateOf(client), ABOVE_ZERO)

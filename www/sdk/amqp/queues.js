@@ -1,5 +1,13 @@
 // The object that `openQueues` gives: the queue server as a tab uses it, in whichever tab it runs.
-import { DEFINE_QUEUES, KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, flattened } from '../base/index.js'
+import {
+  DEFINE_QUEUES,
+  KafkaJSNonRetriableError,
+  TabmqOptionError,
+  TabmqStartError,
+  flattened,
+  recordTraffic,
+  recordersOf,
+} from '../base/index.js'
 import { asking, stayAlive, storageRule, within } from '../platform/index.js'
 import { Connections } from './connections.js'
 import { inNextTask } from './next-task.js'
@@ -7,7 +15,6 @@ import { checkRequest, lateOptions } from './options.js'
 import { PORTS, importing, reasonOf } from './protocol.js'
 import { loadTimer } from './load-progress.js'
 import { Route } from './route.js'
-import { recordTraffic, recordersOf } from './shims/recorders.js'
 import { warnOnce } from './warnings.js'
 import { webSocketClass } from './websocket.js'
 

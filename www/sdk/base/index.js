@@ -71,6 +71,7 @@ export {
 } from './options.js'
 export { postBytes } from './post-bytes.js'
 export { unproxied } from './proxies.js'
+export { recordTraffic, recordersOf } from './recorders.js'
 export { pointToSalvage } from './salvage-hint.js'
 export { breaks } from './time-slicing.js'
 export { Value } from './value.js'

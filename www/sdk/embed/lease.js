@@ -1,6 +1,5 @@
 // Lets the page use an app's cluster, and ends the page's listeners, clients and connections when the page is removed.
-import { recordTraffic } from '../amqp/shims/recorders.js'
-import { DEVTOOLS_LINK, QUEUE_LINK, TabmqOptionError } from '../base/index.js'
+import { DEVTOOLS_LINK, QUEUE_LINK, TabmqOptionError, recordTraffic } from '../base/index.js'
 
 /** @typedef {(end: () => unknown) => () => void} Own registers a clean-up, and returns a function that unregisters it */
 

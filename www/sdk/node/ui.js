@@ -1,7 +1,7 @@
 // `cluster.ui()` and `npx tabmq --ui`: serves the page of tabmq, which joins the cluster of this process
 // (tabs/websocket-join.js).
 import { randomUUID } from 'node:crypto'
-import { recordTraffic } from '../amqp/shims/recorders.js'
+import { recordTraffic } from '../base/index.js'
 import { FarPort, Tunnel, VERSION } from '../net/index.js'
 import { Entrance } from './entrance.js'
 import { site } from './site.js'

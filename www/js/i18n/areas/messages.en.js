@@ -47,7 +47,9 @@ export default {
   'messages.group.finished': 'Share group {group} is past it: its start offset is {offset}.',
   'messages.reusedOffset': 'Leaders gave this offset to different records. The history has the steps of all of them.',
   'messages.noProducer':
-    'This history is incomplete: the producer is known only for records that this tab sent recently, once they are acknowledged.',
+    'This history is incomplete: the producer is known only for recent records, once they are acknowledged.',
+  'messages.noDeliveries':
+    'This history is incomplete: the page has no report of how this record was copied or who received it.',
   'messages.noSteps':
     'This history is incomplete: the page has no report of who sent or received this record. It keeps only the latest reports, and none from before it was loaded.',
   'messages.manySteps': 'There are too many steps to show them all.',
@@ -105,7 +107,7 @@ export default {
   },
   'messages.diedIn': 'Its properties say that it was dead-lettered from {destination}.',
   'messages.notRecorded':
-    'This history is incomplete, because the message is not among the recent ones that the queue server has recorded.',
+    'This history is incomplete, because the queue server has not recorded the message. It is too old, or was sent under heavy load.',
   'messages.gap.beginning': 'This history is incomplete: its beginning is not among the recorded steps.',
   'messages.gap.steps': 'This history is incomplete: it has too many steps, so some are left out.',
   'messages.gap.restart': 'This history is incomplete: steps around the stop of the queue server may be missing.',
@@ -179,7 +181,7 @@ export default {
   'messages.recentlyLeft': 'Recently finished',
   'messages.noneRecent': 'No message has been recorded yet. New ones appear here as they are sent.',
   'messages.noneLeft': 'Messages appear here when they are acked, dead-lettered or dropped.',
-  'messages.partial': 'Messages are arriving faster than the page can list them, so it shows only the newest.',
+  'messages.partial': 'Under heavy load, only some messages are listed. The rates and totals include all of them.',
   'messages.partialRecords':
     'Records arrived too fast for this list, so some are left out. The Records tab has them all.',
   'messages.sender': 'Sender',

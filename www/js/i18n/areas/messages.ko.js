@@ -45,8 +45,8 @@ export default {
   'messages.group.finished': '공유 그룹 {group}{은/는} 이 레코드를 지났습니다. 시작 오프셋은 {offset}입니다.',
   'messages.reusedOffset':
     '리더들이 이 오프셋을 서로 다른 레코드에 주었습니다. 이력에는 그 레코드들의 단계가 모두 있습니다.',
-  'messages.noProducer':
-    '이 이력은 불완전합니다. 프로듀서는 이 탭이 최근에 보내고 확인 응답을 받은 레코드에 대해서만 알 수 있습니다.',
+  'messages.noProducer': '이 이력은 불완전합니다. 프로듀서는 확인 응답을 받은 최근 레코드에 대해서만 알 수 있습니다.',
+  'messages.noDeliveries': '이 이력은 불완전합니다. 이 레코드가 어떻게 복사되었고 누가 받았는지 보고받지 못했습니다.',
   'messages.noSteps':
     '이 이력은 불완전합니다. 누가 이 레코드를 보내고 받았는지에 대한 보고가 없습니다. 페이지는 최근 보고만 보관하며, 페이지를 열기 전의 보고는 없습니다.',
   'messages.manySteps': '단계가 너무 많아 일부만 표시합니다.',
@@ -94,7 +94,8 @@ export default {
   'messages.drop.other': '장애({reason}) 때문에 {queue}에서 버려졌습니다.',
   'messages.death': 'x-death 헤더에 따르면 {queue}에서 {count}번 데드 레터가 되었습니다({reason}).',
   'messages.diedIn': '속성에 따르면 {destination}에서 데드 레터가 되었습니다.',
-  'messages.notRecorded': '큐 서버가 기록한 최근 메시지 중에 이 메시지가 없어 이력이 불완전합니다.',
+  'messages.notRecorded':
+    '큐 서버의 기록에 이 메시지가 없어 이력이 불완전합니다. 오래되었거나 부하가 클 때 보낸 메시지입니다.',
   'messages.gap.beginning': '이 이력은 불완전합니다. 시작 부분이 기록에 없습니다.',
   'messages.gap.steps': '이 이력은 불완전합니다. 단계가 너무 많아 일부를 생략했습니다.',
   'messages.gap.restart': '이 이력은 불완전합니다. 큐 서버가 멈춘 전후의 단계가 빠졌을 수 있습니다.',
@@ -162,7 +163,7 @@ export default {
   'messages.recentlyLeft': '최근에 끝난 메시지',
   'messages.noneRecent': '아직 기록된 메시지가 없습니다. 메시지를 보내면 여기에 나타납니다.',
   'messages.noneLeft': 'ack되거나 데드 레터가 되거나 버려진 메시지가 여기에 나타납니다.',
-  'messages.partial': '메시지가 너무 빨리 와서 최신 메시지만 보여 줍니다.',
+  'messages.partial': '부하가 클 때는 일부 메시지만 표시합니다. 속도와 합계에는 모든 메시지가 들어 있습니다.',
   'messages.partialRecords': '레코드가 너무 빨리 와서 일부는 빠져 있습니다. 레코드 탭에는 모두 있습니다.',
   'messages.sender': '보낸 클라이언트',
   'messages.sentTo': '목적지',

@@ -4,6 +4,7 @@ import { partitionOfKey } from '../../../sdk/index.js'
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { lastKnown } from '../last-known.js'
+import { senderOf } from '../traffic/producers.js'
 import { Reader } from './reader.js'
 import { rangesOf } from './source.js'
 
@@ -20,6 +21,7 @@ export class RecordHistory {
   #topic
   #place
   /** They stay when the journal forgets them. @type {import('../../state/ledger/journal.js').Step[]} */ #steps = []
+  /** The client id that a broker has reported. @type {string | null} */ #sender = null
   #seen = 0
   #isCut = false
   #isSearching = false
@@ -41,16 +43,23 @@ export class RecordHistory {
       ...{ kind, at, isBad: kind === 'lost' || kind === 'truncated' },
       text: t(`messages.record.${kind}`, { who: String(who), group, to }),
     }))
+    const { partition, offset, isLost } = this.#place
+    // The offset of a lost record may belong to another one.
+    if (!isLost) this.#sender ??= senderOf(this.#topic, partition, offset)
+    if (!count('sent') && this.#sender !== null)
+      steps.unshift({ kind: 'sent', text: t('messages.record.sent', { who: this.#sender }) })
+    const hasSender = steps[0]?.kind === 'sent' || count('sent') > 0
     if (row && !row.batch.control) steps.splice(steps[0]?.kind === 'sent' ? 1 : 0, 0, this.#partitioning(row))
     if (row?.batch.transactional && !row.batch.control) {
       this.#findMarker(row)
       const { outcome } = this.#transaction
       steps.push({ kind: 'transaction', text: t(`messages.transaction.${outcome}`), isBad: outcome === 'abort' })
     }
-    const groups = this.#place.isLost ? [] : this.#groups()
+    const groups = isLost ? [] : this.#groups()
     const notes = [
       count('appended') > 1 && t('messages.reusedOffset'),
-      !count('sent') && t(this.#steps.length ? 'messages.noProducer' : 'messages.noSteps'),
+      !hasSender && t(this.#steps.length ? 'messages.noProducer' : 'messages.noSteps'),
+      hasSender && !this.#steps.length && t('messages.noDeliveries'),
       (this.#isCut || groups.length > GROUPS_MAX) && t('messages.manySteps'),
       this.#steps.length > 0 && t('messages.ownClients'),
     ]
