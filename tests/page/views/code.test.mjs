@@ -284,6 +284,7 @@ client.activate()`,
     await run(page, programs[broker])
     await says(page, '[data-state=waiting]', new RegExp(`Open: ${protocol}`))
     await says(page, '.code-picture .qp-consumer', new RegExp(text))
+    if (broker === 'activemq') await page.waitForSelector('.code-picture .pic-lines .writes', { state: 'attached' })
     await page.click(`.code-picture .qp-consumer button:has-text("${text}")`)
     await says(page, 'dialog', new RegExp(text))
     await closeDialogs(page)

@@ -391,3 +391,20 @@ testMore('acknowledged records that a new leader lacks are counted as lost, by o
   await says(page, figure('page', 'reachedLog'), /^3$/)
   await says(page, '.ledger-verdict.bad', /^12 /)
 })
+
+testMore('queues keep their colours through a reload, and a name of spaces can be seen', async (t) => {
+  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/?lang=en#/rabbitmq`)
+  const colours = () =>
+    page.$$eval('.qp-row', (rows) =>
+      rows.map((row) => `${row.querySelector('.qp-queue b')?.textContent} ${/lane-\d/.exec(row.className)}`),
+    )
+  await page.waitForSelector('.qp-consumer.running')
+  await page.evaluate(
+    async (path) => (await import(path)).server.api('PUT', 'queues/play/%20', { durable: true }),
+    '/js/queues/server.js',
+  )
+  await becomes(colours, ['“␣” lane-1', 'hello lane-0'])
+  await page.reload()
+  await page.waitForSelector('.qp-consumer.running')
+  await becomes(colours, ['“␣” lane-1', 'hello lane-0'])
+})

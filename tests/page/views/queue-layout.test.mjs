@@ -1,6 +1,7 @@
-// Which exchanges and queues the picture of queues draws, and which binding a message is seen to take.
+// Which exchanges and queues the picture of queues draws, in which colours, and which binding a message is seen to take.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { assignColours, coloursFromText, coloursToText } from '../../../www/js/views/picture/queues/colours.js'
 import { DRAWN_MAX, layoutOf, takes } from '../../../www/js/views/picture/queues/layout.js'
 
 /** @param {string[]} exchanges @param {string[]} queues `name>dead-letter exchange` @param {string[]} bindings `source key destination` */
@@ -55,6 +56,19 @@ test('of 1,000 queues or exchanges the limit is drawn, and the filter finds any 
     assert.ok(groups.length <= DRAWN_MAX)
     assert.ok(rows(scene, 'q999').some((row) => row.endsWith(': q999')))
   }
+})
+
+test('queues keep their colours while others come and go, and when they are read back', () => {
+  const drawn = (known, ...keys) =>
+    assignColours(
+      known,
+      keys.map((key) => ({ key })),
+    )
+  const colours = drawn(drawn(drawn(new Map(), 'm', 'x', 'z'), 'm', 'z'), 'a', 'b', 'm', 'z')
+  assert.deepEqual(Object.fromEntries(colours), { m: 0, a: 1, z: 2, b: 3 })
+  const read = coloursFromText(coloursToText(colours), 6)
+  assert.deepEqual(drawn(drawn(read, 'z'), 'a', 'b', 'm', 'z'), colours)
+  for (const damaged of [null, '', '{}', 'null', '"text"', '[1, {}]']) assert.equal(coloursFromText(damaged, 6).size, 0)
 })
 
 test('a topic pattern takes the keys that a plain recursion says', () => {

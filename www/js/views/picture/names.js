@@ -3,7 +3,7 @@ import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 
 /** The number of colours for partitions (picture.css). */
-const LANES = 6
+export const LANES = 6
 
 /** The class with a partition's colour. @param {number | null} partition */
 export const laneClass = (partition) => (partition === null ? '' : `lane-${partition % LANES}`)
@@ -14,6 +14,11 @@ export const nodeName = (node) => (typeof node === 'number' ? t('picture.broker'
 /** orders-0 @param {{ topic: string, partition: number }} place */
 export const partitionName = ({ topic, partition }) => `${topic}-${partition}`
 
+/** A name of nothing but spaces would be drawn as no name. @param {string} name */
+export const visible = (name) => (name && !name.trim() ? `“${name.replace(/\s/g, '␣')}”` : name)
+
 /** A name that wraps after its dots and other separators before it wraps within a word. @param {string} name */
 export const wrapped = (name) =>
-  name.split(/(?<=[._/:])(?=[^._/:])/).map((part, at) => (at ? html`<wbr />${part}` : part))
+  visible(name)
+    .split(/(?<=[._/:])(?=[^._/:])/)
+    .map((part, at) => (at ? html`<wbr />${part}` : part))

@@ -24,7 +24,7 @@ export const addButton = (play, kind, label, run, isPossible = true) =>
     ?disabled=${!server.isUp || !isPossible}
     @click=${() => play.act(run)}
   >
-    + ${t('queues.add')}
+    + <span>${t('queues.add')}</span>
   </button>`
 
 /** Stands where a queue has no consumer. @param {Stage} play @param {() => unknown} run */

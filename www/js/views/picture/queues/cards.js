@@ -4,7 +4,7 @@ import { repeat } from 'lit/directives/repeat.js'
 import { duration, number, t } from '../../../i18n/index.js'
 import { css } from '../../../kit/css.js'
 import { opens } from '../messages.js'
-import { wrapped } from '../names.js'
+import { visible, wrapped } from '../names.js'
 import { bindingNode, nodeOf } from './layout.js'
 import { limitsOf } from './limits.js'
 import { consumerName, exchangeName, isGenerated, producerName, queueLabel } from './names.js'
@@ -140,12 +140,12 @@ export const exchangeCard = (drawing, exchange) =>
 /** The text on a binding; '' if it takes every message. @param {import('./types.js').Scene} scene @param {Binding} binding */
 function bindingText({ jms, exchanges }, binding) {
   const { implicit, source, routing_key: key } = binding
-  if (implicit === 'default') return isGenerated(key) ? t('queues.byName') : key
+  if (implicit === 'default') return isGenerated(key) ? t('queues.byName') : visible(key)
   if (implicit || jms) return keyText(binding)
   const type = exchanges.find(({ name }) => name === source)?.type
   if (type === 'fanout') return ''
   if (type === 'headers') return keyText({ ...binding, routing_key: '' })
-  return (type === 'direct' || type === 'topic' ? key : keyText(binding)) || t('queues.emptyKey')
+  return (type === 'direct' || type === 'topic' ? visible(key) : keyText(binding)) || t('queues.emptyKey')
 }
 
 /**

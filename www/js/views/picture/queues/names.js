@@ -1,5 +1,6 @@
 // What the picture and its sentences call queues and clients, whose real names are often generated.
 import { t } from '../../../i18n/index.js'
+import { visible } from '../names.js'
 
 /**
  * @typedef {import('./types.js').Scene} Scene
@@ -11,7 +12,7 @@ const GENERATED_QUEUE = /^(amq\.gen-|amq\.rabbitmq\.reply-to|temp-queue:|tempora
 const GENERATED_CLIENT = /^(amq\.ctag-|ctag\d|ID:|tabmq-page\.|stomp-|sub-\d|\d+$)/
 
 /** @param {string} name */
-export const exchangeName = (name) => name || t('queues.defaultExchange')
+export const exchangeName = (name) => visible(name) || t('queues.defaultExchange')
 
 /** True for a queue whose name the server or a client library has made up. @param {string} name */
 export const isGenerated = (name) => GENERATED_QUEUE.test(name)
@@ -30,7 +31,7 @@ export const producerName = (label) =>
 /** A queue without a name of its own is called after its consumer. @param {Scene} scene @param {string} queue */
 export function queueLabel(scene, queue) {
   const isSubscription = queue.startsWith('subscription://')
-  if (!isSubscription && !isGenerated(queue)) return queue
+  if (!isSubscription && !isGenerated(queue)) return visible(queue)
   const { subscription } = scene.queues.find(({ name }) => name === queue) ?? {}
   if (subscription?.name && subscription.name !== subscription.client_id) return subscription.name
   const [reader, other] = scene.consumers.filter((one) => one.queue === queue)

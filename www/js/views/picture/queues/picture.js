@@ -3,15 +3,18 @@
 // and two that bubble: `open-message` with a message's `vhost`, `id`, `queue`, `jms` and `text`, and `colours`.
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
+import { app } from '../../../app.js'
 import { addTexts, number, t } from '../../../i18n/index.js'
 import { css } from '../../../kit/css.js'
+import { store, stored } from '../../../kit/settings.js'
 import { useStyles } from '../../../kit/styles.js'
 import { term } from '../../../kit/terms.js'
 import { View } from '../../../kit/view.js'
 import { isStill } from '../lines.js'
 import { fitMessages, keepFocus, moveAmongMessages, watchPresses } from '../messages.js'
-import { laneClass } from '../names.js'
+import { LANES, laneClass } from '../names.js'
 import { KEYS_MAX, consumerCard, exchangeCard, keys, producerCard, queueCard } from './cards.js'
+import { assignColours, coloursFromText, coloursToText } from './colours.js'
 import { Flights } from './flights.js'
 import { isAdvisory, isScheduled, topicOf, withEndedSubscriptions } from './jms.js'
 import { DRAWN_MAX, bindingNode, groupBy, layoutOf, nodeOf, targetOf } from './layout.js'
@@ -38,6 +41,8 @@ const [SPARSE_EM, SPARSE_DRAWN_EM] = [15, 26]
 export const CONSUMERS_MAX = 6
 /** The most events of one batch that are flown. */
 const EVENTS_MAX = 200
+/** The most connections whose last target is remembered. */
+const PUBLISHERS_MAX = 2 * EVENTS_MAX
 
 /** @type {Scene} */
 export const EMPTY_SCENE = { exchanges: [], bindings: [], queues: [], consumers: [], connections: [] }
@@ -51,8 +56,8 @@ export class QueuePicture extends View {
   #isNarrow = false
   #layout = layoutOf(EMPTY_SCENE, '', [])
   /** Where each connection has last published. @type {Map<number, Target>} */ #published = new Map()
-  /** The colour of each drawn queue. It stays while others come and go. @type {Map<string, number>} */ #colours =
-    new Map()
+  /** The colour of each drawn queue, by its name. @type {Map<string, number>} */ #colours = new Map()
+  /** @type {import('./colours.js').Colours | undefined} */ #rowColours
   /** @type {Map<string, import('./types.js').Consumer[]>} */ #consumers = new Map()
   /** The scene as it is drawn. */ #drawn = EMPTY_SCENE
   /** The latest messages that came back from a consumer, as `id queue`. @type {Set<string>} */ #returned = new Set()
@@ -94,10 +99,14 @@ export class QueuePicture extends View {
     if (this.#returned.size > 2 * EVENTS_MAX) this.#returned = new Set([...this.#returned].slice(-EVENTS_MAX))
     const flown = events.slice(0, EVENTS_MAX).filter((event) => !isAdvisory(event))
     for (const event of flown) {
-      if (event.type !== 'routed' || !this.producers.some(({ connection }) => connection === event.connection)) continue
+      // A view may learn of a producer from this very event, and draw it only afterwards.
+      if (event.type !== 'routed' || event.connection === null || (jms && isScheduled(event))) continue
       const exchange = jms ? topicOf(event) : (event.exchanges[0] ?? '')
-      if (!jms || !isScheduled(event))
-        this.#published.set(Number(event.connection), jms && !exchange ? { queue: event.routingKey } : { exchange })
+      this.#published.set(event.connection, jms && !exchange ? { queue: event.routingKey } : { exchange })
+    }
+    for (const id of this.#published.keys()) {
+      if (this.#published.size <= PUBLISHERS_MAX) break
+      if (!this.producers.some(({ connection }) => connection === id)) this.#published.delete(id)
     }
     return Promise.all(flown.map((event) => this.flights.play(event, ms)))
   }
@@ -141,11 +150,15 @@ export class QueuePicture extends View {
     return Math.max(this.#queues.length, this.#layout.groups.length) > FEW_QUEUES
   }
 
+  /** Only Play has a form among its producers. */
+  get #isPlay() {
+    return this.producers.some(({ content }) => content)
+  }
+
   /** True if Play has only one row to draw, whose cards can then be higher. */
   get #isSparse() {
-    const isPlay = this.producers.some(({ content }) => content)
     const isOneRow = this.#layout.groups.length === 1 && this.scene.queues.length <= 1
-    return isPlay && isOneRow && !this.#isNarrow && this.#height() <= SPARSE_EM
+    return this.#isPlay && isOneRow && !this.#isNarrow && this.#height() <= SPARSE_EM
   }
 
   get #selected() {
@@ -180,19 +193,23 @@ export class QueuePicture extends View {
     this.#layout = layoutOf(this.#drawn, this.filter, inUse)
     this.#restoreFocus = keepFocus(this)
     this.#consumers = groupBy(this.#drawn.consumers, ({ queue }) => queue)
-    const taken = new Set(this.#queues.map(({ name }) => this.#colours.get(name)))
-    const firstFree = () => {
-      let free = 0
-      while (taken.has(free)) free++
-      taken.add(free)
-      return free
-    }
     // Many queues have the colours of their exchanges.
-    const colour = (/** @type {string} */ name, /** @type {number} */ group) =>
-      this.#isLarge ? group : (this.#colours.get(name) ?? firstFree())
-    this.#colours = new Map(
-      this.#layout.groups.flatMap(({ queues }, group) => queues.map(({ name }) => [name, colour(name, group)])),
-    )
+    this.#colours = this.#isLarge
+      ? new Map(this.#layout.groups.flatMap(({ queues }, group) => queues.map(({ name }) => [name, group])))
+      : this.#ownColours()
+  }
+
+  /** The playground's Play stores the colours, so that a reload keeps them. An app's storage is left alone. */
+  #ownColours() {
+    const setting = this.#isPlay && app.isPlayground && `colours.${this.scene.jms ? 'activemq' : 'rabbitmq'}`
+    const known = this.#rowColours ?? coloursFromText(setting ? stored(setting) : null, LANES)
+    const rows = this.#queues.map((queue) => {
+      const earlier = this.#colours.get(queue.name)
+      return { name: queue.name, key: this.#keyOf(queue), wanted: earlier && earlier % LANES }
+    })
+    const colours = (this.#rowColours = assignColours(known, rows))
+    if (setting && rows.some(({ key }) => !known.has(key))) store(setting, coloursToText(colours))
+    return new Map(rows.map(({ name, key }) => [name, colours.get(key) ?? 0]))
   }
 
   render() {
@@ -222,7 +239,7 @@ export class QueuePicture extends View {
         ${this.#filter()} ${parts.server?.()}
       </div>
       ${jms ? html`<div class="pic-title qp-of-exchange">${t('queues.jms.destinations')}${parts.queues?.()}</div>` : [title('exchange', t('queues.exchanges'), parts.exchanges?.()), title('queue', t('queues.queues'), parts.queues?.())]}
-      <div class="pic-title qp-of-consumer">${t('picture.consumers')}${parts.consumers?.()}</div>
+      <div class="pic-title qp-of-consumer">${this.#isNarrow ? '' : t('picture.consumers')}${parts.consumers?.()}</div>
       <div class="qp-groups">
         ${repeat(
           this.#layout.groups,
