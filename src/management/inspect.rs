@@ -13,10 +13,10 @@ use tabmq_queues::{
 };
 
 use crate::call::Call;
+use crate::dead_letters::{MoveBack, move_back, send_back};
 use crate::exact;
 use crate::json::{Fields, merged, wrong};
 use crate::response::{Reply, Response, bad_request, channel_error, missing, not_found};
-use crate::transfer::{MoveBack, move_back};
 
 /// The most runs of ready messages, and the most unacknowledged ones, whose ids are listed.
 const RUNS_MAX: usize = 250_000;
@@ -158,7 +158,7 @@ impl Inspection {
         let fields = Fields(&body);
         let to = if is_retry {
             let is_jms = fields.flag("jms", false)? && vhost == VHOST;
-            Target::Back(if is_jms { crate::jms::messages::send_back } else { move_back })
+            Target::Back(if is_jms { send_back } else { move_back })
         } else {
             let target = fields.name("queue")?;
             call.queues.queue(vhost, target).ok_or_else(|| missing("queue_not_found"))?;

@@ -11,6 +11,7 @@ mod audit;
 mod bindings;
 mod call;
 mod clients;
+mod dead_letters;
 mod exact;
 mod export;
 mod import;

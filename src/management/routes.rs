@@ -5,10 +5,11 @@ use tabmq_queues::jms::AddressKind;
 
 use crate::bindings::Ends;
 use crate::call::Call;
+use crate::dead_letters::move_back;
 use crate::inspect::Inspection;
 use crate::message::delivery_json;
 use crate::response::{Reply, Response, not_found};
-use crate::transfer::{Transfer, move_back};
+use crate::transfer::Transfer;
 use crate::{
     accounts, audit, bindings, clients, export, import, inspect, jms, listing, scene, status, topology,
     traffic,

@@ -5,9 +5,10 @@
 
 use serde_json::{Value as Json, json};
 use tabmq_queues::access::Access;
-use tabmq_queues::{Delivery, DeliveryId, Message, Name, Outcome, Output, Queues, SessionId, Value};
+use tabmq_queues::{Delivery, DeliveryId, Name, Outcome, Output, Queues, SessionId};
 
 use crate::call::Call;
+use crate::dead_letters::MoveBack;
 use crate::inspect::Inspection;
 use crate::json::Fields;
 use crate::message::{Format, delivery_json, message_of};
@@ -23,8 +24,6 @@ const RETRY_WINDOW: u64 = 16;
 
 /// Writes a message as an item of a response.
 type Item = fn(&Delivery, Format) -> Json;
-/// Puts a dead letter back where it has died. False if it must stay.
-pub type MoveBack = fn(&mut Queues, SessionId, &Message) -> bool;
 
 #[derive(Debug, Clone)]
 pub enum Transfer {
@@ -267,30 +266,4 @@ impl Retry {
             }
         });
     }
-}
-
-/// Moves a dead letter of AMQP, by its header `x-death`.
-pub fn move_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
-    before_death(dead_letter)
-        .is_some_and(|(queue, message)| queues.publish_to_queue(session, queue, message) == Ok(true))
-}
-
-/// The queue in which a dead letter has died last, and the message with the exchange and routing key that it had there.
-fn before_death(dead_letter: &Message) -> Option<(&str, Message)> {
-    let Value::Array(deaths) = dead_letter.properties.headers.as_ref()?.get("x-death")? else { return None };
-    let Value::Table(death) = deaths.first()? else { return None };
-    let mut message = dead_letter.clone();
-    // Any client can write this header, so its values may be anything.
-    let is_short = |bytes: &[u8]| bytes.len() <= crate::json::SHORT_BYTES_MAX;
-    if let Some(exchange) = death.get("exchange").and_then(Value::as_str).filter(|it| is_short(it.as_bytes()))
-    {
-        message.exchange = exchange.into();
-    }
-    if let Some(Value::Array(keys)) = death.get("routing-keys")
-        && let Some(Value::Text(key)) = keys.first()
-        && is_short(key)
-    {
-        message.routing_key = key.clone();
-    }
-    Some((death.get("queue")?.as_str()?, message))
 }

@@ -2,19 +2,16 @@
 
 use serde_json::{Value as Json, json};
 use tabmq_jms::{BodyKind, JmsMessage};
-use tabmq_queues::jms::{Address, AddressKind, VHOST, fields};
-use tabmq_queues::{Delivery, Message, Queues, SessionId};
+use tabmq_queues::Delivery;
+use tabmq_queues::jms::{Address, VHOST, fields};
 
 use super::allow;
 use crate::call::Call;
+use crate::dead_letters::{died_in, send_back};
 use crate::json::{merged, table_json, text_json};
 use crate::message::{Format, payload_json};
 use crate::response::Reply;
 use crate::transfer::Transfer;
-
-/// The properties that a message gets with its death. A part of a composite send has an original destination too, but not these.
-const ORIGINAL_EXPIRATION: &str = "originalExpiration";
-const CAUSE: &str = "dlqDeliveryFailureCause";
 
 pub fn browse(call: &mut Call, queue: &str) -> Reply<Transfer> {
     allow(call)?;
@@ -56,32 +53,4 @@ fn class_of(kind: BodyKind) -> &'static str {
         BodyKind::Object => "ObjectMessage",
         BodyKind::Stream => "StreamMessage",
     }
-}
-
-/// The destination of a dead letter before its death.
-fn died_in(message: &Message) -> Option<Address> {
-    fields::integer(message, ORIGINAL_EXPIRATION)?;
-    let original = std::str::from_utf8(fields::text(message, fields::ORIGINAL_DESTINATION)?).ok()?;
-    Some(Address::parse(original, AddressKind::Queue))
-}
-
-/// As in ActiveMQ, a dead letter of a topic goes to all of the topic's subscriptions.
-pub(crate) fn send_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
-    let Some(to) = died_in(dead_letter) else { return false };
-    let mut message = dead_letter.clone();
-    if let Some(headers) = &mut message.properties.headers {
-        for name in [fields::ORIGINAL_DESTINATION, ORIGINAL_EXPIRATION, CAUSE] {
-            headers.remove(name);
-        }
-    }
-    if queues.check_send(&to, &message).is_err() {
-        return false;
-    }
-    if to.kind.is_queue() {
-        // Unlike `send`, this tells at once if the queue is full.
-        (message.exchange, message.routing_key) = (to.exchange(), to.key().to_string().into());
-        return queues.publish_to_queue(session, &to.key(), message) == Ok(true);
-    }
-    queues.send(session, &to, message, None);
-    true
 }

@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
-use super::streams::STREAM_OFFSET;
 use crate::jms::fields::{FIRST_OF_GROUP, TRACE_ID};
 use crate::session::{Consumer, Held, Outgoing, Pending};
 use crate::state::Confirm;
 use crate::store::Fetched;
 use crate::vhost::header;
 use crate::{Delivery, DropReason, Error, Event, Message, Output, Queues, SessionId, Table, Value};
+
+/// The header with which a record of a stream is delivered.
+pub(super) const STREAM_OFFSET: &str = "x-stream-offset";
 
 impl Queues {
     /// Asks for one `Output::Barrier`. It comes after the session's earlier deliveries, when what the session has declared, bound,

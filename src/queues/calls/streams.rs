@@ -2,7 +2,7 @@
 
 use super::checks::refuse;
 use super::dispatch::CONSUMER_TIMEOUT;
-use super::outputs::without_bcc;
+use super::outputs::{STREAM_OFFSET, without_bcc};
 use super::publish::Origin;
 use crate::entry::QueueId;
 use crate::queue::{Positions, Queue, Role, Source};
@@ -16,8 +16,6 @@ use crate::{
     Queues, ReaderId, SessionId, StreamOffset, Table, TopicRequest, Value,
 };
 
-/// The header with which a record of a stream is delivered.
-pub(super) const STREAM_OFFSET: &str = "x-stream-offset";
 /// `max.message.bytes` of a stream's topic: room for the largest body and its properties.
 const RECORD_BYTES_MAX: usize = 17 << 20;
 /// The most records that a reader is asked for at a time.
