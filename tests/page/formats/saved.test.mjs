@@ -1,6 +1,7 @@
 // A file that the message list has saved is read as the original records, in their original order.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { QUEUE_FILES } from '../../../www/js/views/messages/queues/lines.js'
 import { FORMATS } from '../../../www/js/views/records/lines.js'
 import { seeded } from '../../support/seeded.mjs'
 import { read, refusal } from './files.mjs'
@@ -61,6 +62,19 @@ test('any saved records come back byte for byte and oldest first, in whichever o
         `seed ${seed}, ${ending}`,
       )
     }
+  }
+})
+
+test('a saved message keeps the difference between an empty table of headers and none', async () => {
+  const tables = [null, [], [['a', 'longstr', 'b']]]
+  const message = { exchange: '', routing_key: 'k', payload: '', payload_bytes: 0, properties: {} }
+  for (const [format, { head, line }] of Object.entries(QUEUE_FILES)) {
+    const lines = tables.map((headers, at) => line(/** @type {any} */ ({ ...message, headers }), at))
+    const { rows } = await read(`queue.${format}`, head + lines.join(''))
+    assert.deepEqual(
+      rows.map(({ saved }) => saved.queued.headers),
+      tables,
+    )
   }
 })
 

@@ -1,7 +1,8 @@
 // The files that the message list saves, in JSON Lines or CSV, and how they are read again.
 //
 // A Kafka record has `partition`, `offset`, `timestamp`, `key`, `value` and `headers`. A message of a queue has `position`,
-// `exchange`, `key`, `value`, `headers` with types, and `properties`; `size` is there if its body was cut.
+// `exchange`, `key`, `value`, `headers` with types (null without a table), and `properties`; `size` is there if its body
+// was cut.
 // In JSON Lines, bytes are null, a string with their UTF-8 text, or `{ "base64": … }`. JSON in a value stays a string, so
 // that no reader rounds its numbers. In CSV, null is a cell without quotes or text, bytes that are not text are
 // `base64:…`, and headers and properties are JSON.
@@ -97,7 +98,11 @@ function fieldsOfCells(row) {
   const text = (/** @type {string} */ name) => cell(name)?.trim() || undefined
   const whole = (/** @type {string} */ name) => text(name) && Number(text(name))
   const data = (/** @type {string} */ name) => dataIn(cell(name))
-  const common = { key: data('key'), value: data('value'), headers: JSON.parse(text('headers') ?? '[]') }
+  const common = {
+    key: data('key'),
+    value: data('value'),
+    headers: JSON.parse(text('headers') ?? (text('position') ? 'null' : '[]')),
+  }
   if (text('position')) {
     const properties = JSON.parse(text('properties') ?? '{}')
     return { ...common, position: whole('position'), exchange: data('exchange') ?? '', properties, size: whole('size') }
@@ -143,7 +148,7 @@ export function savedRow(row, isTable) {
     if (!isWhole || !isIndex(partition) || !isIndex(offset) || Object.keys(fields).some((name) => !KNOWN.has(name)))
       throw new TypeError('other fields')
     /** @type {{ key: Exact, type: string, value: unknown }[]} */
-    const headers = fields.headers
+    const headers = isQueued && fields.headers === null ? [] : fields.headers
     /** @type {Saved} */
     const saved = {
       ...{ key: bytesIn(fields.key), value: bytesIn(fields.value) },
@@ -158,7 +163,7 @@ export function savedRow(row, isTable) {
       saved.queued = {
         exchange,
         properties,
-        headers: headers.length ? headers.map(({ key, type, value }) => [key, type, value]) : null,
+        headers: fields.headers && headers.map(({ key, type, value }) => [key, type, value]),
       }
     const { line } = row
     const chars = (saved.key?.length ?? 0) + (saved.value?.length ?? 0) + 200 * (1 + headers.length)

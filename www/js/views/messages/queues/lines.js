@@ -11,7 +11,7 @@ const fieldsOf = (content, position) => ({
   exchange: content.exchange,
   key: content.routing_key,
   value: toExact(bodyOf(content)),
-  headers: (content.headers ?? []).map(([key, type, value]) => ({ key, type, value })),
+  headers: content.headers?.map(([key, type, value]) => ({ key, type, value })) ?? null,
   properties: content.properties,
   size: isCut(content) ? content.payload_bytes : undefined,
 })
@@ -23,7 +23,7 @@ export const QUEUE_FILES = {
     head: csvHead(COLUMNS.queued),
     line(content, position) {
       const { exchange, key, value, headers, properties, size } = fieldsOf(content, position)
-      const data = [exchange, key, value, headers.length ? JSON.stringify(headers) : null, JSON.stringify(properties)]
+      const data = [exchange, key, value, headers && JSON.stringify(headers), JSON.stringify(properties)]
       return `${[position, ...data.map(csvCell), size].join(',')}\r\n`
     },
   },
