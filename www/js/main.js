@@ -2,6 +2,7 @@
 import { app, atRewind, isEmbedded, option } from './app.js'
 import { host } from './host.js'
 import { Demo } from './demo.js'
+import './kit/double-click.js'
 import { withOption } from './kit/router.js'
 import { applySettings } from './kit/settings.js'
 import { explainWaits } from './kit/waiting.js'
