@@ -37,6 +37,8 @@ export async function choosePreset(broker) {
   async function choose(preset, answer) {
     await job.run(t('share.applying'), async ({ signal }) => {
       app.store.pause(false)
+      if (broker === 'activemq' && !answer && (await (await import('../queues/first-visit.js')).isOnlyFirstSetup()))
+        answer = 'replace'
       const names = answer ? [] : await namesInTheWay(preset.scenario)
       if (names.length) return void (conflict = { preset, names })
       const scenario = broker === 'kafka' && preset.id === 'empty' ? withFreeTopic(preset.scenario) : preset.scenario

@@ -4,7 +4,8 @@ import { CAFE } from './cafe.js'
 import { clientsOf, listsOf } from './clients.js'
 import { formsOf } from './forms.js'
 import { VHOST } from './jms/destination.js'
-import { path } from './server.js'
+import { path, server } from './server.js'
+import { checkSetup } from './setup-check.js'
 import { apply, describe, readsDestination } from './setup.js'
 
 /** @typedef {import('./types.js').Broker} Broker */
@@ -25,6 +26,18 @@ export async function begin(broker, mayBuild) {
   if (await adoptCafe(broker)) return
   if (!mayBuild || option('demo') === 'off' || location.hash.includes('scenario=')) return
   if (!(await describe(broker)).length && clients.isNew) await apply(broker, FIRST[broker])
+}
+
+/** True while ActiveMQ has only its first setup, without a waiting message, so that replacing it loses nothing. */
+export async function isOnlyFirstSetup() {
+  const [setup] = await describe('activemq')
+  const first = checkSetup('activemq', { ...FIRST.activemq, queues: ['hello'] })
+  const partsOf = (/** @type {typeof first} */ one) =>
+    JSON.stringify([one.queues, one.topics, one.consumers, one.producers])
+  if (!setup || partsOf(setup) !== partsOf(first)) return false
+  /** @type {{ type: string, messages: number, messages_delayed?: number, consumers: number }[]} */
+  const queues = await server.api('GET', path`queues/${VHOST}`)
+  return queues.every((one) => one.type === 'stream' || (!one.messages && !one.messages_delayed && one.consumers <= 1))
 }
 
 /** Those releases saved no clients, but started the café's at each visit. False without a café. @param {Broker} broker */
