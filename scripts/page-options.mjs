@@ -12,7 +12,6 @@ export const PAGE_OPTIONS = {
   // The same names and hashes where node_modules is a link.
   preserveSymlinks: true,
   alias: {
-    '@cloudamqp/amqp-client': '@cloudamqp/amqp-client/amqp-websocket-client',
     // Its build for browsers is not an ES module.
     '@stomp/stompjs': './node_modules/@stomp/stompjs/esm6/index.js',
   },

@@ -6,6 +6,7 @@ import { presetsOf } from '../../www/js/presets/scenarios.js'
 import { definitionsFile, jsonOf, parseDefinitions } from '../../www/js/queues/definitions.js'
 import { amqplibProgram } from '../../www/js/views/share/programs/amqplib.js'
 import { kafkajsProgram } from '../../www/js/views/share/programs/kafkajs.js'
+import { object } from '../../www/js/views/share/programs/source.js'
 import { stompjsProgram } from '../../www/js/views/share/programs/stompjs.js'
 import { read } from '../../www/js/views/share/scenario.js'
 import { defer, until } from '../support/node.mjs'
@@ -89,6 +90,12 @@ test('saved programs do what their setups say', { timeout: 120_000 }, async (t) 
     assert.ok(queues.some(({ subscription }) => subscription?.client_id === 'boss' && subscription.name === NAME))
   })
 
+  await t.test('any name of a property is a key of the program', () => {
+    const names = ['2fa', '__proto__', '007', '1e3', 'class']
+    const made = new Function(`return ${object(Object.fromEntries(names.map((name) => [name, "'x'"])))}`)()
+    assert.deepEqual(Object.keys(made), names)
+  })
+
   await t.test('kafkajs creates topics, sends any text, and commits as it is told', async (t) => {
     const scenario = scenarioOf({
       topics: [{ topic: 'orders', partitions: 2, configs: { 'retention.ms': '3600000' } }, { topic: 'load' }],
@@ -101,6 +108,8 @@ test('saved programs do what their setups say', { timeout: 120_000 }, async (t) 
     })
     const program = await runProgram(t, kafkajsProgram(scenario), env)
     await program.prints(`${NAME} received 2${TEXT} from orders`, `auditor received 2${TEXT} from orders`)
+    await program.prints('Waiting for the groups')
+    assert.doesNotMatch(program.printed.err, /Response|rebalancing|"level"/)
     const admin = cluster.kafka().admin()
     const commits = async (groupId) => (await admin.fetchOffsets({ groupId })).flatMap(({ partitions }) => partitions)
     await until('billing has committed', async () =>

@@ -52,8 +52,8 @@ test('a wrong setup is refused with the place of its fault', () => {
 })
 
 test('a header keeps its type, and what is written reads the same again', () => {
-  assert.deepEqual(parseHeaders(' a=2, b="2",c = true , d=007, e=9007199254740993, f=, g="x, y", h=a=b, i=-1.5,'), {
-    ...{ a: 2, b: '2', c: true, d: '007', e: '9007199254740993' },
+  assert.deepEqual(parseHeaders(' a=2, b="2",c = true , d=007, e=18446744073709551617, f=, g="x, y", h=a=b, i=-1.5,'), {
+    ...{ a: 2, b: '2', c: true, d: '007', e: '18446744073709551617' },
     ...{ f: '', g: 'x, y', h: 'a=b', i: -1.5 },
   })
   assert.deepEqual(parseProperties('a=2, b=false'), { a: '2', b: 'false' })

@@ -91,7 +91,7 @@ test('a bad link or file is refused with its reason and its place', () => {
     ['4.anything at all', /newer version of tabmq \(format 4\)/],
     [seal('{'), /does not contain a setup/],
     [linkOf([1]), /does not contain a setup/],
-    [seal(' '.repeat(5e6)), /too large: the limit is 262 kB/],
+    [seal(' '.repeat(5e6)), /too large: the limit is 256 KiB/],
     [linkOf({ ...ALL, brokers: 12 }), /^brokers must be a whole number from 1 to 9/],
     [linkOf({ ...ALL, broker: 'zeromq' }), /^broker is invalid/],
     [linkOf({ ...ALL, demo: 'yes' }), /^demo is invalid/],

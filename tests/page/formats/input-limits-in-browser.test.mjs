@@ -28,7 +28,7 @@ testMore('what is too large or damaged is refused in words', { timeout: 120_000 
 
   const large = pack(' '.repeat(5e6))
   for (const [hash, place, words] of /** @type {[string, string, RegExp][]} */ ([
-    [`share?scenario=1.${large}`, '[data-scenario=bad]', /too large: the limit is 262 kB/],
+    [`share?scenario=1.${large}`, '[data-scenario=bad]', /too large: the limit is 256 KiB/],
     [
       `share?scenario=1.${pack('{"brokers":3,"generators":[{"producers":1e9}]}')}`,
       '[data-scenario=bad]',

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { becomes, goTo, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { savedBy } from './exported.mjs'
 import {
   MARKUP,
   SENTENCE,
@@ -116,6 +117,15 @@ testMore(
   },
 )
 
+testMore('a preset replaces the untouched first setup without a question', async (t) => {
+  const page = await open(t, { view: 'activemq', query: 'storage=memory' })
+  await running(page, 1)
+  await page.click('[data-do=presets]')
+  await page.click('[data-preset=cafe]')
+  await running(page, 4)
+  await page.waitForSelector('[data-node="queue:hello"]', { state: 'detached' })
+})
+
 testMore('own destinations and consumers, a delay, and clear errors for bad input', async (t) => {
   const page = await open(t, { view: 'activemq', query: 'demo=off' })
   await says(page, SENTENCE, /There is no queue and no topic/)
@@ -157,6 +167,10 @@ testMore('own destinations and consumers, a delay, and clear errors for bad inpu
   await choose(page, 'prices', 'delete')
   await submit(page)
   await says(page, '.qp-groups', /^$/)
+
+  await add(page, 'destination', { name: 'ActiveMQ.mine' })
+  await goTo(page, 'share')
+  assert.deepEqual(JSON.parse(await savedBy(page, 'save-setup')).activemq[0].queues, ['ActiveMQ.mine'])
 })
 
 testMore(

@@ -16,6 +16,7 @@ import {
 } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { linkIsOpen, linkMadeIn, runProgram, savedBy, startBroker } from './exported.mjs'
+import { startApp } from './message-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -188,7 +189,11 @@ testMore(
     assert.deepEqual(await topicsOf(page), [], 'nothing has started')
     await cancelWhen(page, 'scenario', { beyond: 2 })
     await page.click('[data-do=apply-stopped]')
-    await says(page, '[data-note=scenario]', /^Cancelled\. \d of 10 steps were completed/)
+    await says(
+      page,
+      '[data-note=scenario]',
+      /^Cancelled\. (\d of 10 steps were completed|The setup could not be applied completely)/,
+    )
     await page.click('[data-do=apply-stopped]')
     await linkIsOpen(page)
     await goTo(page, 'share')
@@ -214,6 +219,30 @@ testMore("a link keeps streams, RabbitMQ's queues in / and an empty canvas as th
   await linkIsOpen(page)
   await becomes(() => page.inputValue('[name=vhost]'), 'blank')
   assert.deepEqual(scenarioIn(await linkMadeIn(page)), scenarioOf({ broker: 'rabbitmq', rabbitmq }))
+
+  await page.goto(`${site.url}/?lang=en&name=link-gone#/play`)
+  await says(page, '[data-failure]', /that cluster is not in this browser/)
+  await page.waitForSelector('[data-do=first]')
+  assert.ok(!(await clustersOf(page)).includes('link-gone'))
+
+  const refused = [{ definitions: { exchanges: [{ name: 'x', type: 'none' }] } }]
+  await page.goto(linkTo(site, { brokers: 1, broker: 'rabbitmq', rabbitmq: refused }))
+  await page.waitForSelector('dialog [data-do=leave]')
+  assert.equal(await page.locator('[data-do=apply]').count(), 0)
+  assert.equal(await page.isVisible('tabmq-play'), false)
+})
+
+testMore("Share names what it can't keep of an app's queues", async (t) => {
+  const { page, client } = await startApp(t, 'queues')
+  const channel = await client('shop')
+  const { queue } = await channel.assertQueue('', { durable: true })
+  await channel.assertQueue('audit')
+  await channel.bindQueue(queue, 'amq.fanout', '')
+  await channel.bindQueue('audit', 'amq.headers', '', { id: Buffer.from([255, 1]) })
+  await says(page, 'main h2', /2 queues/)
+  await page.click('[data-entry=share]')
+  assert.doesNotMatch(await savedBy(page, 'save-definitions'), /amq\.gen/)
+  await says(page, 'tabmq-link', /left out.*amq\.gen-.*id \(amq\.headers → audit\)/)
 })
 
 testMore('each preset loads, and none deletes anything without asking', { timeout: 280_000 }, async (t) => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, switchTo, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { savedBy } from './exported.mjs'
 import {
   MARKUP,
   SENTENCE,
@@ -24,6 +25,9 @@ import {
 } from './queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
+
+/** The page's client would round or wrap each of these. */
+const NUMBERS = 'id=3000000000, part=0.1, sum=1234567.89, huge=1e+21, long=9007199254740993'
 
 /** Calls the management API through the page. @param {Page} page @param {[method: string, path: string, body?: object]} call */
 const api = (page, ...call) =>
@@ -120,8 +124,21 @@ test('what was built survives a reload, and only one of two tabs runs it', async
   await holds(first, 'cook', ['tick 1'])
   await fill(first, '.play-form', { headers: 'version=2' })
   await first.evaluate(() => history.replaceState(null, '', '#/rabbitmq'))
+  await first.evaluate(() => {
+    localStorage.setItem('tabmq.clients/playground/kafka/1-1', '{"version":1,"clients":{}}')
+    localStorage.setItem(
+      'tabmq.clients/playground/kafka/1-2',
+      '{"version":1,"clients":{"members":[{"spec":{"topics":7}}]}}',
+    )
+    for (const key of ['clients/playground/activemq', 'visits', 'clusters'])
+      localStorage.setItem(`tabmq.${key}`, 'null')
+  })
   await first.reload()
   await holds(first, 'cook', ['tick 1'])
+  await says(first, '.toast.bad', /damaged and were left out/)
+  assert.equal(await first.locator('.toast.bad').count(), 1)
+  await first.click('.toast.bad button')
+  await first.evaluate(() => localStorage.removeItem('tabmq.clients/playground/activemq'))
   await says(first, card('cook'), /prefetch 2/)
   await first.waitForSelector(`${card('idle')}.crashed`)
   assert.equal(await first.inputValue('[name=headers]'), 'version=2')
@@ -191,6 +208,10 @@ testMore('acks by hand, a prefetch, a killed consumer and a killed queue server 
   assert.equal(await page.inputValue('[name=message]'), 'late')
   assert.deepEqual(await violations(page), [])
   await page.click('[data-do=start-server]')
+  await page.hover('[data-do=kill-server]')
+  // The second click of a double click.
+  await page.mouse.down({ clickCount: 2 })
+  await page.mouse.up({ clickCount: 2 })
   await holds(page, 'worker-1', ['↻ c', '↻ d', '↻ e'])
   await page.waitForSelector(`${card('cook')}.crashed`)
   await page.waitForSelector('.last-known', { state: 'detached' })
@@ -206,17 +227,26 @@ testMore('a user builds on the picture', async (t) => {
   await t.test('headers have types, and bindings are removed by a click', async () => {
     await add(page, 'exchange', { name: 'a/b #1', type: 'headers' })
     await page.click('[data-do=add-queue]')
+    assert.equal(await page.inputValue('dialog [name=source]'), '')
     await page.fill('dialog [name=name]', 'amq.mine')
     await page.keyboard.press('Enter')
     await says(page, 'dialog .error', /belong to the queue server/)
-    await submit(page, { name: MARKUP, source: 'a/b #1', key: 'version=2, id=3000000000' })
+    await submit(page, { name: MARKUP, source: 'a/b #1', key: `version=2, ${NUMBERS}` })
     await page.waitForSelector('.qp-queue')
     await choose(page, 'a/b #1', 'send')
     await send(page, { headers: 'version' }, 'wrong')
     await says(page, '.play-form .error', /Write “version” as name=value/)
-    await send(page, { headers: 'version="2", id=3000000000' }, 'text')
-    await send(page, { headers: 'version=2, id=3000000000' }, 'number')
+    await send(page, { headers: 'CC=a' }, 'wrong')
+    await says(page, '.play-form .error', /CC and BCC must be arrays/)
+    await send(page, { headers: `version="2", ${NUMBERS}` }, 'text')
+    await send(page, { headers: `version=2, ${NUMBERS.replace('993', '992')}` }, 'rounded')
+    await send(page, { headers: `version=2, ${NUMBERS}` }, 'number')
     await waitsIn(page, MARKUP, ['number'])
+    await says(page, '.qp-key:has-text("version=2")', /long=9007199254740993/)
+    await goTo(page, 'share')
+    assert.match(await savedBy(page, 'save-definitions'), /"long": 9007199254740993\b/)
+    assert.match(await savedBy(page, 'save-program'), /long: \{ '!': 'long', value: '9007199254740993' \}/)
+    await closeDialogs(page)
     await choose(page, MARKUP, 'bind')
     await submit(page, { source: 'amq.direct', key: 'k~%' })
     for (const key of ['version=2', 'k~%']) {
@@ -290,8 +320,14 @@ testMore('a user builds on the picture', async (t) => {
     await choose(page, 'producer-1', 'kill')
     await page.waitForSelector('.qp-producer.crashed')
     await choose(page, 'front', 'delete')
+    await says(page, 'dialog', /removed too: producer-1/)
     await submit(page)
     await page.waitForSelector('.qp-producer', { state: 'detached' })
+  })
+
+  await t.test('an address with an unknown virtual host says so', async () => {
+    await page.evaluate(() => void (location.hash = '#/rabbitmq/nope'))
+    await says(page, SENTENCE, /nope/)
   })
 
   await t.test('Play asks nothing while it is not seen', async () => {
@@ -388,6 +424,7 @@ test('a dropped definitions.json is drawn and played, whatever its users; a wron
     ['a,b\n1,2', /It is not JSON/],
     [[1], /It has no queues/],
     [null, /It has no queues/],
+    [{ format: 'tabmq setup', note: 'x'.repeat(7e6) }, /the limit is 2 MB/],
     [{ queues: [7] }, /“queues” must be a list of objects/],
     [{ queues: [queue('/', 'good'), queue('/', 'bad', { 'x-message-ttl': -1 })] }, /x-message-ttl/],
   ])) {

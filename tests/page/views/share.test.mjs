@@ -128,8 +128,9 @@ testMore(
     // What does not fit goes into a new cluster.
     await page.setInputFiles('[name=import-zip]', path)
     await page.click('[data-do=import-new]')
-    await page.waitForURL(/name=imported-2/)
+    await page.waitForURL(/name=imported#/)
     await ready(page)
+    await says(page, '.toast', /^\s*Imported .*records/)
     assert.deepEqual(await found(page), before)
   },
 )
@@ -153,10 +154,10 @@ testMore('a snapshot with queues is offered a new cluster, where its queues and 
   const path = await resultFile('queues.tabmq.zip')
   await exported(page, path)
   await page.setInputFiles('[name=import-zip]', path)
-  await says(page, '[data-note=keep]', /^Nothing was imported\. This cluster already has queues.* new cluster/)
+  await says(page, '[data-note=keep]:not(.bad, .good)', /^This cluster already has queues.* new cluster/)
   assert.doesNotMatch(await page.textContent('[data-note=keep]'), /__queues|delete/i)
   await page.click('[data-do=import-new]')
-  await page.waitForURL(/name=imported-2#\/rabbitmq/)
+  await page.waitForURL(/name=imported#\/rabbitmq/)
   await ready(page)
   assert.equal((await api('GET', 'queues/%2F/invoices')).messages, 1)
 })

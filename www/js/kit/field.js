@@ -204,7 +204,7 @@ export function field(form, name, look) {
         >
           ${options.map((option) => {
             const { value: own, label: words } = typeof option === 'string' ? { value: option, label: option } : option
-            return html`<option value=${own} .selected=${own === value}>${words}</option>`
+            return html`<option value=${own} .selected=${own === value}>${visible(words)}</option>`
           })}
         </select>`
       default:
@@ -267,6 +267,9 @@ export const wholeNumber = (min, max) => (text) => {
 
 /** A rule: some text. @returns {Rule} */
 export const needed = () => (text) => (String(text).trim() === '' ? t('form.needed') : '')
+
+/** A name of spaces alone would look like no name. @param {string} name */
+export const visible = (name) => (/^\s+$/.test(name) ? `“${name.replace(/\s/g, '␣')}”` : name)
 
 const RESERVED = /^(\.\.?|__(cluster_metadata|consumer_offsets|transaction_state|share_group_state|queues))$/
 

@@ -1,5 +1,6 @@
 // The page's AMQP connections: @cloudamqp/amqp-client as it is, over the queue server's `WebSocket`.
-import { AMQPWebSocketClient } from '@cloudamqp/amqp-client'
+import { AMQPView, AMQPWebSocketClient } from '@cloudamqp/amqp-client/amqp-websocket-client'
+import { fitsLong, isLong, spelled } from '../formats/exact-json.js'
 import { t } from '../i18n/index.js'
 import { path, server } from './server.js'
 
@@ -74,14 +75,18 @@ async function logIn({ vhost, name, confirms, closed }) {
   }
 }
 
-/** The client would write an integer between 2^31 and 2^32 as a negative one. @param {import('./types.js').Headers} headers */
-const tableOf = (headers) =>
-  Object.fromEntries(
-    Object.entries(headers).map(([name, value]) => [
-      name,
-      Number.isSafeInteger(value) && Math.abs(Number(value)) >= 2 ** 31 ? BigInt(value) : value,
-    ]),
-  )
+const INT_LIMIT = 2 ** 31
+const { setField } = AMQPView.prototype
+// The client would write a fraction as a 32-bit float and wrap large integers, and it has no option for a field's type.
+AMQPView.prototype.setField = function (at, field, littleEndian) {
+  if (typeof field !== 'number' && !isLong(field)) return setField.call(this, at, field, littleEndian)
+  const text = spelled(field)
+  if (fitsLong(text))
+    return setField.call(this, at, Math.abs(Number(text)) < INT_LIMIT ? field : BigInt(text), littleEndian)
+  this.setUint8(at, 'd'.charCodeAt(0))
+  this.setFloat64(at + 1, Number(text), littleEndian)
+  return 1 + Float64Array.BYTES_PER_ELEMENT
+}
 
 /** @param {Channel} channel @param {import('@cloudamqp/amqp-client').AMQPMessage} message @returns {import('./types.js').Received} */
 function receivedOf(channel, message) {
@@ -106,7 +111,7 @@ function callsOf(channel) {
   const declareTemporary = async () => (await channel.queueDeclare('', { exclusive: true })).name
   /** @type {NonNullable<Connection['setBinding']>} */
   const setBinding = (queue, { exchange, key, arguments: given }, isBound) =>
-    channel[isBound ? 'queueBind' : 'queueUnbind'](queue, exchange, key, tableOf(given))
+    channel[isBound ? 'queueBind' : 'queueUnbind'](queue, exchange, key, given)
   return {
     setBinding,
     async consume({ queue, bindings, prefetch, ack }, tag, received, cancelled) {
@@ -129,7 +134,7 @@ function callsOf(channel) {
       await channel.basicPublish(exchange, key, text, {
         contentType: 'text/plain',
         deliveryMode: persistent ? PERSISTENT : TRANSIENT,
-        headers: tableOf(headers),
+        headers,
         ...(replyTo && { replyTo }),
         ...(correlationId && { correlationId }),
       })

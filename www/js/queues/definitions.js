@@ -1,6 +1,7 @@
 // Reads and writes RabbitMQ's definitions.json. Reading one starts no queue server.
 import { app } from '../app.js'
 import { textOf } from '../formats/encoding.js'
+import { parseExact } from '../formats/exact-json.js'
 import { addTexts, t } from '../i18n/index.js'
 import { clipped } from '../kit/parts.js'
 import { navigate } from '../kit/router.js'
@@ -33,7 +34,7 @@ export async function openJson(file) {
     if (app.source?.whyNoQueues) throw new Error(app.source.whyNoQueues)
     if (file.size > BYTES_MAX) throw new Error(t('queues.file.large', { max: { bytes: BYTES_MAX } }))
     const given = await jsonOf(file)
-    if (given?.format === SETUP_FILE.format) return openSetupFile(given)
+    if (given?.format === SETUP_FILE.format) return await openSetupFile(given)
     dropped.file = { name, ...parseDefinitions(given) }
   } catch (error) {
     throw new Error(t('queues.file.wrong', { name, reason: error.message }), { cause: error })
@@ -43,8 +44,12 @@ export async function openJson(file) {
 }
 
 /** It is opened as a link is, which also checks it. @param {object} setup */
-function openSetupFile(setup) {
-  sessionStorage.setItem(SETUP_FILE.key, JSON.stringify(setup))
+async function openSetupFile(setup) {
+  const text = JSON.stringify(setup)
+  // The browser would refuse a much larger one with an error of its own.
+  if (new Blob([text]).size > SETUP_FILE.bytesMax)
+    throw new Error(t('share.scenario.largeFile', { size: { bytes: SETUP_FILE.bytesMax } }))
+  sessionStorage.setItem(SETUP_FILE.key, text)
   navigate(`#/play?scenario=${SETUP_FILE.text}`)
 }
 
@@ -65,7 +70,7 @@ export async function jsonOf(file) {
     throw new Error(t('share.notText'), { cause: error })
   }
   try {
-    return JSON.parse(text)
+    return parseExact(text)
   } catch (error) {
     throw new Error(t('queues.file.noJson', { reason: error.message }), { cause: error })
   }

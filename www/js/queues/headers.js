@@ -1,4 +1,5 @@
 // Headers as a user types them: `size=big, version=2, zip="01234", note="a, b"`.
+import { longOf, spelled } from '../formats/exact-json.js'
 import { addTexts, t } from '../i18n/index.js'
 import { LIMITS, byteLength } from './setup-check.js'
 
@@ -11,10 +12,10 @@ const PAIR = /\s*("(?:[^"\\]|\\.)*"|[^=,"][^=,]*)\s*=\s*("(?:[^"\\]|\\.)*"|(?:[^
 const SHOWN_MAX = 40
 const TEXT_MAX = 10_000
 
-/** Only a number that keeps its spelling counts, so `007` and 9007199254740993 stay texts. @param {string} word */
+/** Only a number that keeps its spelling counts, so `007` and `1.50` stay texts. @param {string} word */
 function typedValue(word) {
   if (word === 'true' || word === 'false') return word === 'true'
-  return String(Number(word)) === word && Number.isFinite(Number(word)) ? Number(word) : word
+  return longOf(word) ?? (String(Number(word)) === word && Number.isFinite(Number(word)) ? Number(word) : word)
 }
 
 /**
@@ -49,7 +50,7 @@ export function parseHeaders(text) {
     const name = left.startsWith('"') ? unquoted(left) : left.trim()
     if (!name) throw wrong()
     const value = right.startsWith('"') ? unquoted(right) : typedValue(right.trim())
-    if (Math.max(byteLength(name), byteLength(String(value))) > LIMITS.headerBytes)
+    if (Math.max(byteLength(name), byteLength(spelled(value))) > LIMITS.headerBytes)
       throw new Error(t('build.longHeader', { max: LIMITS.headerBytes }))
     pairs.push([name, value])
   }
@@ -59,7 +60,7 @@ export function parseHeaders(text) {
 
 /** STOMP has only texts. @param {string} text */
 export const parseProperties = (text) =>
-  Object.fromEntries(Object.entries(parseHeaders(text)).map(([name, value]) => [name, String(value)]))
+  Object.fromEntries(Object.entries(parseHeaders(text)).map(([name, value]) => [name, spelled(value)]))
 
 /** The reverse of `parseHeaders`, or with `isTyped: false` of `parseProperties`. @param {Headers} headers */
 export function formatHeaders(headers, { isTyped = true } = {}) {

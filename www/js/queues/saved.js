@@ -1,15 +1,15 @@
 // What Play keeps in the browser about the open cluster. It is deleted with the cluster (state/clusters.js).
 import { app } from '../app.js'
+import { parseExact } from '../formats/exact-json.js'
 import { t } from '../i18n/index.js'
-import { toast } from '../kit/toasts.js'
 import { clientsPrefix, isInIndexedDb } from '../state/clusters.js'
+import { warnOfDamage, warnOnce } from '../state/warnings.js'
 
 const VERSION = 1
 
 /** One JSON object. A value of a later version is neither used nor replaced. */
 export class Saved {
   #isNewer = false
-  #hasWarned = false
 
   /** @param {string} name */
   constructor(name) {
@@ -36,13 +36,14 @@ export class Saved {
     }
     if (typeof json !== 'string') return null
     try {
-      const value = JSON.parse(json)
+      const value = parseExact(json)
       if (value.version === VERSION) return value
       this.#isNewer = value.version > VERSION
     } catch {
       // It is damaged.
     }
-    this.warn(this.#isNewer ? t('settings.newer') : t('build.damaged'))
+    if (this.#isNewer) warnOnce(t('settings.newer'))
+    else warnOfDamage()
     return null
   }
 
@@ -51,7 +52,7 @@ export class Saved {
     try {
       this.#storage?.setItem(this.key, JSON.stringify({ version: VERSION, ...value }))
     } catch {
-      this.warn(t('build.notSaved'))
+      warnOnce(t('build.notSaved'))
     }
   }
 
@@ -66,15 +67,9 @@ export class Saved {
       try {
         return [check(entry)]
       } catch {
-        this.warn(t('build.damaged'))
+        warnOfDamage()
         return []
       }
     })
-  }
-
-  /** Tells the user, once. @param {string} text */
-  warn(text) {
-    if (!this.#hasWarned) toast(text, 'bad')
-    this.#hasWarned = true
   }
 }

@@ -1,4 +1,5 @@
 // Checks a setup (types.d.ts) that comes from a link, a preset or localStorage, and fills in its defaults. It needs no cluster.
+import { isLong } from '../formats/exact-json.js'
 import { addTexts, t } from '../i18n/index.js'
 
 await addTexts('queues-setup')
@@ -31,6 +32,8 @@ export const LIMITS = {
 const DEFAULT_VHOST = 'play'
 /** Headers that STOMP itself needs. */
 export const RESERVED_PROPERTIES = ['destination', 'receipt', 'transaction', 'content-length']
+/** Headers that the broker accepts only as arrays, which a setup's messages can't have. */
+export const ARRAY_HEADERS = ['CC', 'BCC']
 const PLACE_CHARS_MAX = 120
 
 export class SetupError extends Error {
@@ -88,7 +91,7 @@ const oneOf = (...values) =>
 
 /** @type {Check<Record<string, unknown>>} */
 const object = typed(
-  (given) => typeof given === 'object' && given !== null && !Array.isArray(given),
+  (given) => typeof given === 'object' && given !== null && !Array.isArray(given) && !isLong(given),
   () => t('setup.object'),
 )
 
@@ -130,12 +133,17 @@ const name = nonEmpty(LIMITS.nameBytes)
 const shortText = or(text(LIMITS.nameBytes), '')
 const flag = (/** @type {boolean} */ fallback) => or(oneOf(true, false), fallback)
 
-/** @type {Check<string | number | boolean>} */
+/** @type {Check<import('./types.js').Headers[string]>} */
 const headerValue = (given, place) =>
-  typeof given === 'boolean' || (typeof given === 'number' && Number.isFinite(given))
+  typeof given === 'boolean' || isLong(given) || (typeof given === 'number' && Number.isFinite(given))
     ? given
     : text(LIMITS.headerBytes)(given, place)
 const headers = table(nonEmpty(LIMITS.headerBytes), headerValue)
+const messageHeaders = where(
+  headers,
+  (given) => !ARRAY_HEADERS.some((name) => Object.hasOwn(given, name)),
+  () => t('setup.arrayHeader'),
+)
 
 /** @param {unknown} value */
 function jsonLength(value) {
@@ -201,7 +209,7 @@ export const PARTS = {
       ({ queue, bindings }) => queue === null || !bindings.length,
       () => t('setup.bindings'),
     ),
-    record({ exchange: shortText, key: shortText, headers, ...message }),
+    record({ exchange: shortText, key: shortText, headers: messageHeaders, ...message }),
   ),
   activemq: partsOf(
     where(

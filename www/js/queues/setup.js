@@ -1,7 +1,11 @@
 // Reads what the user has built for RabbitMQ's or ActiveMQ's clients as setups (types.d.ts), and builds a setup.
 import { app } from '../app.js'
+import { fitsLong, isLong } from '../formats/exact-json.js'
+import { t } from '../i18n/index.js'
+import { clipped } from '../kit/parts.js'
 import { clientsOf } from './clients.js'
 import { Consumer } from './consumer.js'
+import { getExact } from './exact-api.js'
 import { formsOf } from './forms.js'
 import { VHOST, destinationsOf, stompName } from './jms/destination.js'
 import { withoutOtherBrokers } from './scenes.js'
@@ -12,14 +16,19 @@ import { checkSetup, isPlainName } from './setup-check.js'
  * @typedef {import('./types.js').Broker} Broker
  * @typedef {import('./types.js').Setups} Setups
  * @typedef {import('../views/picture/queues/types.js').Scene} Scene
+ * @typedef {(text: string) => void} Warn
  */
 
 /** How a STOMP client's selector is stored. */
 const CONVERTING = 'convert_string_expressions:'
+/** How the management API writes bytes that are not text. */
+const NOT_TEXT = 'Not UTF-8, base64 is: '
+/** The destinations that the broker makes by itself. */
+const BROKERS_OWN = { queue: /^(ActiveMQ\.DLQ$|amq\.gen-)/, topic: /^ActiveMQ\.Advisory\./ }
+const NAMES_CHARS = 300
 
 /** @param {string} vhost @returns {Promise<Scene>} */
-const rabbitScene = async (vhost) =>
-  withoutOtherBrokers(await server.api('GET', path`tabmq/scene/${vhost}?messages=0`), vhost)
+const rabbitScene = async (vhost) => withoutOtherBrokers(await getExact(path`tabmq/scene/${vhost}?messages=0`), vhost)
 /** @returns {Promise<Scene>} */
 const jmsScene = () => server.api('GET', 'tabmq/jms/scene?messages=0')
 
@@ -38,52 +47,70 @@ function clientsIn(broker, vhost) {
 /**
  * The setups that have anything in them: for RabbitMQ one for each virtual host, the shown one first.
  * It starts no queue server in a cluster without queues.
- * @template {Broker} Name @param {Name} broker @returns {Promise<Setups[Name][]>} @throws {SetupError} beyond a limit
+ * @template {Broker} Name @param {Name} broker @param {Warn} [warn] is told what the setups lack or have changed
+ * @returns {Promise<Setups[Name][]>} @throws {SetupError} beyond a limit
  */
-export async function describe(broker) {
+export async function describe(broker, warn = () => {}) {
   if (server.absence || server.waitsForUser || !(server.queues || app.store.model.topics.has(JOURNAL))) return []
-  const described = await (broker === 'rabbitmq' ? describeVhosts() : describeDestinations())
+  const described = await (broker === 'rabbitmq' ? describeVhosts(warn) : describeDestinations())
   return described.map((setup) => checkSetup(broker, setup))
 }
 
-async function describeVhosts() {
+/** @param {Warn} warn */
+async function describeVhosts(warn) {
   /** @type {{ name: string }[]} */
   const vhosts = await server.api('GET', 'vhosts')
   const isShown = (/** @type {{ name: string }} */ { name }) => Number(name === formsOf('rabbitmq').vhost)
   const setups = await Promise.all(
-    vhosts.sort((a, b) => isShown(b) - isShown(a)).map(({ name }) => describeVhost(name)),
+    vhosts.sort((a, b) => isShown(b) - isShown(a)).map(({ name }) => describeVhost(name, warn)),
   )
   return setups.filter(({ definitions, consumers, producers }) =>
     [...Object.values(definitions), consumers, producers].some((list) => list.length),
   )
 }
 
-/** @param {string} vhost */
-async function describeVhost(vhost) {
+/** True if the management API, or a browser without exact JSON, has changed this value. @param {unknown} value @returns {boolean} */
+function isInexact(value) {
+  if (typeof value === 'string') return value.startsWith(NOT_TEXT)
+  if (typeof value === 'number') return !Number.isSafeInteger(value) && fitsLong(String(value))
+  return typeof value === 'object' && !isLong(value) && Object.values(value ?? {}).some(isInexact)
+}
+
+/** Such as `id (events → audit)`. @param {{ name?: string, source?: string, destination?: string, arguments: object }} entry */
+const inexactArguments = ({ name, source, destination, arguments: given }) =>
+  Object.entries(given ?? {}).flatMap(([key, value]) =>
+    isInexact(value) ? `${key} (${name ?? `${source} → ${destination}`})` : [],
+  )
+
+/** @param {string} vhost @param {Warn} warn */
+async function describeVhost(vhost, warn) {
   /** @type {import('./types.js').Definitions} */
-  const all = await server.api('GET', path`definitions/${vhost}`)
+  const all = await getExact(path`definitions/${vhost}`)
   const scene = await rabbitScene(vhost)
   const declared = new Map(all.queues.map((queue) => [queue.name, queue]))
   // A Kafka topic that is in use becomes a stream.
-  const queues = scene.queues.flatMap(
+  const lasting = scene.queues.flatMap(
     ({ name, type, arguments: given }) => declared.get(name) ?? (type === 'stream' ? { name, arguments: given } : []),
   )
+  // No client may declare such a name.
+  const serverNamed = lasting.map(({ name }) => name).filter((name) => name.startsWith('amq.'))
+  if (serverNamed.length) warn(t('setup.serverNamed', { names: clipped(serverNamed.join(', '), NAMES_CHARS) }))
+  const queues = lasting.filter(({ name }) => !name.startsWith('amq.'))
   const has = {
     queue: new Set(queues.map(({ name }) => name)),
     exchange: new Set(scene.exchanges.map(({ name }) => name)),
   }
   const hasExchange = (/** @type {{ exchange: string }} */ { exchange }) => has.exchange.has(exchange)
   const { consumers, producers, ...form } = clientsIn('rabbitmq', vhost)
+  const exchanges = all.exchanges.filter(({ name }) => has.exchange.has(name))
+  const bindings = all.bindings.filter(
+    (one) => has.exchange.has(one.source) && has[one.destination_type].has(one.destination),
+  )
+  const inexact = [...exchanges, ...queues, ...bindings].flatMap(inexactArguments)
+  if (inexact.length) warn(t('setup.inexact', { names: clipped(inexact.join(', '), NAMES_CHARS) }))
   return {
     vhost,
-    definitions: {
-      exchanges: all.exchanges.filter(({ name }) => has.exchange.has(name)),
-      queues,
-      bindings: all.bindings.filter(
-        (one) => has.exchange.has(one.source) && has[one.destination_type].has(one.destination),
-      ),
-      policies: all.policies,
-    },
+    definitions: { exchanges, queues, bindings, policies: all.policies },
     // A killed client may outlast its queue or exchange.
     consumers: consumers.flatMap((one) =>
       'queue' in one && (one.queue === null || has.queue.has(one.queue))
@@ -135,7 +162,7 @@ async function describeDestinations() {
   const topics = clientsOf('activemq').destinations.filter(({ kind }) => kind === 'topic')
   const destinations = [...new Map([...destinationsOf(scene), ...topics].map((one) => [stompName(one), one])).values()]
   const namesOf = (/** @type {string} */ wanted) =>
-    destinations.flatMap(({ kind, name }) => (kind === wanted && !name.startsWith('ActiveMQ.') ? name : []))
+    destinations.flatMap(({ kind, name }) => (kind === wanted && !BROKERS_OWN[kind].test(name) ? name : []))
   const setup = { queues: namesOf('queue'), topics: namesOf('topic'), consumers, ...others }
   return [setup.queues, setup.topics, consumers, setup.producers].some((list) => list.length) ? [setup] : []
 }

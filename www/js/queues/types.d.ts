@@ -2,7 +2,7 @@
 // types. `checkSetup` (setup-check.js) fills in each field that has a default, so stored JSON may leave those out.
 
 export type Broker = 'rabbitmq' | 'activemq'
-export type Headers = Record<string, string | number | boolean>
+export type Headers = Record<string, string | number | boolean | import('../formats/exact-json.js').Long>
 export type Arguments = Record<string, unknown>
 
 export interface MessageBase {

@@ -8,13 +8,14 @@ import { addressOf, allowUpgrade, destroy, freeName, known } from '../state/clus
 
 /**
  * `far`: the page can't join a cluster in Node.
- * @typedef {'far'|'full'|'frame'|'storage'|'locks'|'inUse'|'otherTab'|'newer'|'older'|'files'|'address'|'brokers'} Kind
+ * @typedef {'far'|'full'|'frame'|'storage'|'locks'|'inUse'|'otherTab'|'newer'|'older'|'files'|'address'|'link'|'brokers'} Kind
  */
 
 /** @param {any} error of createCluster @returns {Kind} */
 export function kindOf(error) {
   const { name, option } = error
   if (name === 'TabmqClusterInUseError') return hasCode(error, 'otherVersion') ? 'otherTab' : 'inUse'
+  if (name === 'LinkClusterError') return 'link'
   if (name === 'OlderError') return 'older'
   if (hasCode(error, 'newer')) return 'newer'
   if (option === 'name') return 'address'
@@ -40,6 +41,7 @@ const CHOICES = {
   frame: ['memory', 'tab'],
   storage: ['start.storage.1', 'start.storage.2', 'again', 'salvage', 'memory'],
   address: ['first'],
+  link: ['first'],
   locks: ['start.locks.1', 'memory'],
   files: ['start.files.1', 'again'],
   brokers: ['again', 'salvage', 'another', 'destroy'],
@@ -93,7 +95,7 @@ class Failure extends View {
     return html`<section class="failure" role="alert" data-failure=${kind}>
       <h1>${option('pipe') ? t('kafka.notReached') : t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>
       ${kind === 'far' ? '' : html`<p>${t(`start.${kind}`, { cluster })}</p>`}
-      ${kind === 'frame' || kind === 'older' ? '' : html`<p class="said">${explain(this.error)}</p>`}
+      ${['frame', 'older', 'link'].includes(kind) ? '' : html`<p class="said">${explain(this.error)}</p>`}
       <h2>${t('start.whatToDo')}</h2>
       <ul class="choices">
         ${choices.map((name) => html`<li class="inline">${this.#choice(name, name === best)}</li>`)}

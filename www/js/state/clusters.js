@@ -3,7 +3,8 @@
 import { t } from '../i18n/index.js'
 import { DATABASE_VERSION, released } from '../../sdk/model.js'
 import { store, stored } from '../kit/settings.js'
-import { endVisit, visitOf } from './visits.js'
+import { LINK_NAME, endVisit, visitOf } from './visits.js'
+import { warnOfDamage } from './warnings.js'
 
 export const NAME = /^[A-Za-z0-9._-]{1,100}$/
 export const BROKERS_MAX = 9
@@ -68,12 +69,20 @@ export async function known() {
 
 /** The settings with which clusters were created. @returns {Record<string, Chosen>} */
 function remembered() {
+  let intact = {}
   try {
     const read = JSON.parse(stored('clusters') ?? '{}')
-    return read !== null && typeof read === 'object' && !Array.isArray(read) ? read : {}
+    const entries = Object.entries(read).filter(([, chosen]) => chosen?.constructor === Object)
+    if (Object.getPrototypeOf(read) === Object.prototype) {
+      intact = Object.fromEntries(entries)
+      if (entries.length === Object.keys(read).length) return intact
+    }
   } catch {
-    return {}
+    // It is damaged.
   }
+  store('clusters', JSON.stringify(intact))
+  warnOfDamage()
+  return intact
 }
 
 /** @param {string} name @param {Chosen} chosen */
@@ -104,6 +113,11 @@ export class OlderError extends Error {
   name = 'OlderError'
 }
 
+/** The address names a link's cluster that this browser does not have. */
+class LinkClusterError extends Error {
+  name = 'LinkClusterError'
+}
+
 /** Allows the page to upgrade a cluster. It is not a part of the address, so that no link can. @param {string} name */
 export const allowUpgrade = (name) => store('upgrade', name)
 
@@ -122,6 +136,10 @@ async function isOlder(name) {
 export async function opening(name, storage) {
   const { brokers, profile } = { ...DEFAULTS, ...remembered()[name] }
   const there = (await known()).find((one) => one.name === name)
+  // A visit's cluster is created when its link is built, and one in memory at each start.
+  const visit = visitOf(name)
+  const isExpected = visit ? !visit.isBuilt || storage === 'memory' : isOwn(name)
+  if (LINK_NAME.test(name) && !there && !isExpected) throw new LinkClusterError()
   inIndexedDb ??= storage === 'indexeddb' ? name : ''
   // The browser may have cleared the databases alone.
   if (storage === 'indexeddb' && !there) forgetClients(name)

@@ -5,6 +5,7 @@
 import { app } from '../app.js'
 import { Notifier } from '../notifier.js'
 import { clientsPrefix, isInIndexedDb, keysWith } from './clusters.js'
+import { warnOfDamage } from './warnings.js'
 
 /** Entries of a later version are left alone. */
 const VERSION = 1
@@ -21,9 +22,9 @@ export class SavedClients extends Notifier {
 
   /**
    * @param {'kafka' | 'rabbitmq' | 'activemq'} broker
-   * @param {{ describe: () => Clients, restore: (clients: Clients | null) => unknown }} owner `describe` returns this
-   *   tab's clients as JSON. `restore` gets those of each tab that has gone, or null if none were ever saved. It must
-   *   check what it gets, and skip clients that already run.
+   * @param {{ describe: () => Clients, intact: (saved: unknown) => Clients, restore: (clients: Clients | null) => unknown }} owner `describe` returns this
+   *   tab's clients as JSON. `intact` returns what can be used of a saved value. `restore` gets the clients of each tab
+   *   that has gone, or null if none were ever saved. It must skip clients that already run.
    */
   constructor(broker, owner) {
     super()
@@ -93,7 +94,13 @@ export class SavedClients extends Notifier {
   async #adopt(key) {
     const entry = this.#read(key)
     if (!entry || !this.#isStored) return true
-    await this.#owner.restore(entry.clients)
+    try {
+      await this.#owner.restore(entry.clients)
+    } catch (error) {
+      // Left in place, the entry would fail again after each reload.
+      console.warn(error)
+      warnOfDamage()
+    }
     this.save()
     localStorage.removeItem(key)
     return true
@@ -107,11 +114,16 @@ export class SavedClients extends Notifier {
   /** @param {string} key @returns {{ clients: Clients | null } | null} */
   #read(key) {
     try {
-      const entry = JSON.parse(localStorage.getItem(key) ?? '')
-      return entry.version === VERSION ? entry : null
+      const json = localStorage.getItem(key)
+      if (json === null) return null
+      const { version, clients } = JSON.parse(json)
+      if (version > VERSION) return null
+      if (version === VERSION) return { clients: clients === null ? null : this.#owner.intact(clients) }
     } catch {
-      return null
+      // It is damaged.
     }
+    warnOfDamage()
+    return { clients: null }
   }
 
   /** @param {Clients | null} clients */

@@ -1,5 +1,6 @@
 // Each opened link gets a cluster of its own. Until the visitor keeps it, it is a visit, and only the latest few stay.
 import { store, stored } from '../kit/settings.js'
+import { warnOfDamage } from './warnings.js'
 
 /**
  * @typedef {object} Visit
@@ -9,20 +10,31 @@ import { store, stored } from '../kit/settings.js'
  */
 
 export const VISITS_MAX = 3
+/** The names that the page gives to the clusters of links. */
+export const LINK_NAME = /^link-[0-9a-z]{1,7}$/
 
 /**
  * A setup file opens as a link whose text is `text`, while its JSON waits in sessionStorage under `key`. The field `format`
  * tells it from a definitions.json.
  */
-export const SETUP_FILE = { format: 'tabmq setup', text: 'file', key: 'tabmq.setup-file' }
+export const SETUP_FILE = { format: 'tabmq setup', text: 'file', key: 'tabmq.setup-file', bytesMax: 2_000_000 }
+
+/** Old visits are deleted, so no other cluster may pass for one. @param {Visit | null} one */
+const isVisit = (one) => typeof one?.name === 'string' && LINK_NAME.test(one.name) && typeof one.from === 'string'
 
 /** Oldest first. @returns {Visit[]} */
 export function visits() {
+  let intact = []
   try {
-    return JSON.parse(stored('visits') ?? '[]').filter((/** @type {Visit} */ one) => typeof one?.name === 'string')
+    const all = JSON.parse(stored('visits') ?? '[]')
+    intact = all.filter(isVisit)
+    if (intact.length === all.length) return intact
   } catch {
-    return []
+    // It is damaged.
   }
+  store('visits', JSON.stringify(intact))
+  warnOfDamage()
+  return intact
 }
 
 /** @param {string} name of a cluster */

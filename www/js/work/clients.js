@@ -1,5 +1,5 @@
 // The clients that this page runs on a topic, all in one shape, with what a person can do to them.
-import { number, t } from '../i18n/index.js'
+import { duration, number, t } from '../i18n/index.js'
 import * as generators from './generators.js'
 import * as members from './members.js'
 import { Repeater } from './repeaters.js'
@@ -63,7 +63,7 @@ function ofSender(sender) {
   }
   const client = { name, group: null, state, isSlow, actions, hindrance: sender.waiting()?.error }
   if (!(sender instanceof Repeater)) return client
-  const settings = sender.failure || t('live.every', { seconds: number(sender.spec.intervalMs / 1000, 2) })
+  const settings = sender.failure || t('live.every', { time: duration(sender.spec.intervalMs) })
   return { ...client, repeater: sender, settings }
 }
 

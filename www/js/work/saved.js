@@ -1,8 +1,10 @@
 // Keeps this page's Kafka clients, the demo and the shown topic across reloads.
 import { app } from '../app.js'
+import { greet } from '../state/greeting.js'
 import { isInternalTopic } from '../state/internal-topics.js'
 import { SavedClients } from '../state/saved-clients.js'
 import { visitOf } from '../state/visits.js'
+import { warnOfDamage } from '../state/warnings.js'
 import * as generators from './generators.js'
 import * as members from './members.js'
 import * as repeaters from './repeaters.js'
@@ -53,12 +55,54 @@ export const describe = () => ({
   producers: listed(repeaters.list()),
 })
 
+/**
+ * The saved clients whose settings have the types of the defaults.
+ * @template {object} Spec @param {unknown} list @param {Spec} defaults @param {(spec: Spec) => boolean} isValid
+ * @returns {Listed<Spec>}
+ */
+function intactList(list, defaults, isValid) {
+  const all = Array.isArray(list) ? list : [null]
+  const kept = all.flatMap((client) => {
+    if (!client?.spec || typeof client.spec !== 'object') return []
+    const spec = { ...defaults, ...client.spec }
+    const isTyped = Object.entries(defaults).every(([name, value]) => spec[name]?.constructor === value.constructor)
+    return isTyped && isValid(spec) ? { spec, isRunning: client.isRunning === true } : []
+  })
+  if (kept.length < all.length) warnOfDamage()
+  return kept
+}
+
+/** @param {unknown} value @returns {Clients} */
+function intact(value) {
+  const given = Object(value)
+  return {
+    demo: given.demo === true,
+    shown: typeof given.shown === 'string' ? given.shown : '',
+    members: intactList(
+      given.members,
+      members.DEFAULTS,
+      ({ topics }) => topics.length > 0 && topics.every((one) => typeof one === 'string'),
+    ),
+    generators: intactList(
+      given.generators,
+      generators.DEFAULTS,
+      ({ rate, size, producers }) => rate > 0 && size >= 0 && producers >= 1 && producers <= LIGHT_LOAD.workers,
+    ),
+    producers: intactList(
+      given.producers,
+      repeaters.DEFAULTS,
+      ({ intervalMs }) => intervalMs >= repeaters.INTERVAL_MS[0] && intervalMs <= repeaters.INTERVAL_MS[1],
+    ),
+  }
+}
+
 /** @type {SavedClients<Clients>} */
-export const saved = new SavedClients('kafka', { describe, restore })
+export const saved = new SavedClients('kafka', { describe, intact, restore })
 
 /** @param {boolean} withDemo whether the demo may start, in a new cluster or again */
 export function beginSaving(withDemo) {
   mayStartDemo = withDemo
+  greet(app.source.name)
   const save = () => saved.save()
   for (const listen of [members.onMembers, generators.onGenerators]) listen(save)
   for (const notifier of [repeaters.changes, app.demo]) notifier.onChange(save)

@@ -68,8 +68,6 @@ export default {
   'build.notProducing': 'A message from {name} was refused. {reason}',
   'build.elsewhere': 'Another tab runs these clients.',
   'build.runHere': 'Run them here',
-  'build.damaged':
-    "Some of Play's saved settings were damaged and were left out. Your queues and messages are not affected.",
   'build.notSaved': 'The browser did not save your consumers and producers, so they will be gone after a reload.',
   'build.say.removed': 'You removed {name}.',
   'build.say.drag': 'Drag from an exchange to a queue to bind them.',

@@ -67,7 +67,6 @@ export default {
   'build.notProducing': '{name}의 메시지가 거부되었습니다. {reason}',
   'build.elsewhere': '이 클라이언트들은 다른 탭에서 실행 중입니다.',
   'build.runHere': '여기서 실행',
-  'build.damaged': '저장된 해 보기 설정 일부가 손상되어 건너뛰었습니다. 큐와 메시지에는 영향이 없습니다.',
   'build.notSaved': '브라우저가 컨슈머와 프로듀서를 저장하지 못했습니다. 새로 고치면 사라집니다.',
   'build.say.removed': '{name}{을/를} 제거했습니다.',
   'build.say.drag': '익스체인지에서 큐로 끌어 바인딩해 보세요.',

@@ -17,4 +17,9 @@ export default {
   'setup.missing.queue': 'The setup has no queue named “{name}”.',
   'setup.missing.exchange': 'The setup has no exchange named “{name}”.',
   'setup.twice': 'Two clients have the name “{name}”.',
+  'setup.arrayHeader':
+    'The headers CC and BCC must be arrays of routing keys, which Play can’t send. Use another name, or send the message from Code.',
+  'setup.serverNamed':
+    'These queues were left out with their bindings and consumers, because only the broker can give a queue such a name: {names}.',
+  'setup.inexact': 'JSON can’t hold these arguments exactly, so their values are different in the setup: {names}.',
 }

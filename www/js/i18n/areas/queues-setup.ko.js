@@ -16,4 +16,8 @@ export default {
   'setup.missing.queue': '구성에 “{name}” 큐가 없습니다.',
   'setup.missing.exchange': '구성에 “{name}” 익스체인지가 없습니다.',
   'setup.twice': '이름이 “{name}”인 클라이언트가 둘입니다.',
+  'setup.arrayHeader':
+    'CC와 BCC 헤더는 라우팅 키의 배열이어야 하는데, 해 보기에서는 배열을 보낼 수 없습니다. 다른 이름을 쓰거나 코드 화면에서 보내세요.',
+  'setup.serverNamed': '다음 큐는 브로커만 붙일 수 있는 이름이어서 바인딩, 컨슈머와 함께 제외했습니다: {names}.',
+  'setup.inexact': '다음 인수는 JSON에 그대로 담을 수 없어 구성에서는 값이 달라집니다: {names}.',
 }

@@ -73,9 +73,10 @@ export default {
   'queues.file.opening': 'Importing {name}…',
   'queues.file.wrong': '{name} was not imported. {reason}',
   'queues.file.large': 'A definitions file can be at most {max}.',
-  'queues.file.noJson': 'It is not JSON ({reason}). To send a file as records, drop it under Produce.',
+  'queues.file.noJson':
+    'It is not JSON ({reason}). To send a file as records, choose “Files, headers and generators” in Kafka’s Play.',
   'queues.file.other':
-    "It has no queues, exchanges or bindings, as RabbitMQ's definitions.json does. To send a file as records, drop it under Produce.",
+    "It has no queues, exchanges or bindings, as RabbitMQ's definitions.json does. To send a file as records, choose “Files, headers and generators” in Kafka’s Play.",
   'queues.file.noList': '“{list}” must be a list of objects.',
   'queues.file.ignored': {
     one: 'One part of the file was left out: {first}',

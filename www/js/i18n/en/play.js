@@ -88,7 +88,7 @@ export default {
   'play.say.producer': '{name} now sends to {topic} by itself. Use its ⋯ menu to change or stop it.',
   'play.say.settings': '{name} has its new settings. Send a few messages to see what they do.',
   'live.from': { one: '{shown} of {count} partition, from', other: '{shown} of {count} partitions, from' },
-  'live.every': 'every {seconds} s',
+  'live.every': 'every {time}',
   'live.speed': '{rate} per second',
   'live.commit.manual': 'commits after its work',
   'live.commit.none': 'never commits',

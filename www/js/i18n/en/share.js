@@ -115,4 +115,8 @@ export default {
   'share.count.topics': { one: '{count} topic', other: '{count} topics' },
   'share.count.consumers': { one: '{count} consumer', other: '{count} consumers' },
   'share.count.producers': { one: '{count} producer', other: '{count} producers' },
+  'share.damaged':
+    'Some saved settings were damaged and were left out. Your topics, queues and messages are not affected.',
+  'share.ownProducers': 'These repeating producers send to it, and are removed too: {names}.',
+  'share.incomplete': 'The setup could not be applied completely.',
 }

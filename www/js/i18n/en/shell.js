@@ -101,6 +101,8 @@ export default {
     'Update the browser, or check the network connection. The page needs WebAssembly and module workers.',
   'start.brokers': 'The brokers did not start. The stored data is still there.',
   'start.address': "The cluster name in this page's address is not valid.",
+  'start.link':
+    'This address names the cluster of a link, and that cluster is not in this browser. It was deleted, or it was opened in another browser. To pass a setup on, copy a link under Share.',
   'start.first.text': 'Without a name in the address, the page opens its first cluster.',
   'start.first.do': 'Open the first cluster',
   'start.again.text': 'The cause may have been temporary.',

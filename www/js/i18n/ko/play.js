@@ -76,7 +76,7 @@ export default {
   'play.say.producer':
     '이제 {name}{이/가} {topic} 토픽에 메시지를 계속 보냅니다. ⋯ 메뉴에서 바꾸거나 중지할 수 있습니다.',
   'play.say.settings': '{name}의 설정을 바꿨습니다. 메시지를 몇 개 보내서 무엇이 달라지는지 확인해 보세요.',
-  'live.every': '{seconds}초마다',
+  'live.every': '{time}마다',
   'live.speed': '초당 {rate}개',
   'live.commit.manual': '처리 후 커밋',
   'live.commit.none': '커밋하지 않음',

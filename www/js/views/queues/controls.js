@@ -71,7 +71,7 @@ export function partsOf(play, scene) {
     ...clientParts(play, ['ack', 'requeue', 'reject'], (own) => changeConsumer(play, own)),
     server: () => html`${play.vhostControls()} ${serverButton()}`,
     exchanges: () => adds('exchange', () => play.ask((scene) => addExchange(vhost, scene))),
-    queues: () => adds('queue', () => play.ask((scene) => addQueue(vhost, scene, play.exchange))),
+    queues: () => adds('queue', () => play.ask((scene) => addQueue(vhost, scene))),
     consumers: () => adds('consumer', () => addConsumer(play)),
     reader: ({ name, exclusive }) => (exclusive ? '' : readerButton(play, () => addConsumer(play, { queue: name }))),
     exchange({ name }) {

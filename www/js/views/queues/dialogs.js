@@ -6,6 +6,7 @@ import { field, needed, wholeNumber } from '../../kit/field.js'
 import { openForm } from '../../kit/form-dialog.js'
 import { attempt } from '../../kit/toasts.js'
 import { clientsOf } from '../../queues/clients.js'
+import { getExact } from '../../queues/exact-api.js'
 import { headersFault, parseHeaders } from '../../queues/headers.js'
 import { path, server } from '../../queues/server.js'
 import { LIMITS, byteLength } from '../../queues/setup-check.js'
@@ -118,7 +119,7 @@ async function changeTemporary(vhost, owner, change) {
 }
 
 /** @param {Record<string, unknown>} table */
-const sorted = (table) => JSON.stringify(Object.entries(table).sort())
+const sorted = (table) => JSON.stringify(Object.entries(table).sort(([a], [b]) => (a < b ? -1 : 1)))
 
 /** @param {import('../../queues/types.js').TemporaryBinding[]} all @param {{ exchange: string, key: string, arguments: Record<string, unknown> }} binding */
 const without = (all, { exchange, key, arguments: given }) =>
@@ -131,8 +132,8 @@ export async function bind(vhost, binding, { kind, name, owner }) {
   await server.api('POST', path`bindings/${vhost}/e/${binding.exchange}/${kind[0]}/${name}`, given)
 }
 
-/** @param {string} vhost @param {Scene} scene @param {string} source the exchange that is offered first */
-export function addQueue(vhost, scene, source) {
+/** @param {string} vhost @param {Scene} scene */
+export function addQueue(vhost, scene) {
   const exchanges = () => [{ value: '', label: t('queues.none') }, ...exchangesOf(scene)]
   /** @param {Record<string, string>} values */
   async function work({ name, type, deadLetters, ttl, length, isSingle, source, key }) {
@@ -150,7 +151,7 @@ export function addQueue(vhost, scene, source) {
   return openForm({
     title: () => t('queues.newQueue'),
     action: () => t('play.create'),
-    values: { name: '', source, key: '', type: 'classic', deadLetters: '', ttl: '', length: '', isSingle: '' },
+    values: { name: '', source: '', key: '', type: 'classic', deadLetters: '', ttl: '', length: '', isSingle: '' },
     rules: { name: newName(scene.queues), key: bindingRule(scene), ttl: optionalNumber(0), length: optionalNumber(0) },
     fields: (form) =>
       html`${field(form, 'name', { label: t('queues.name') })} ${bindingFields(form, scene, { isOptional: true })}
@@ -204,7 +205,7 @@ export async function unbind(vhost, binding, owner) {
     .find((one) => one.temporaryQueue === destination)?.name
   const [title, key] = [
     t('queues.unbindTitle', { source, destination: owner ?? destination }),
-    keyText(binding) || t('queues.noKey'),
+    keyText(binding) || t('queues.emptyKey'),
   ]
   if (!(await confirm({ title, text: t('queues.unbindText', { key }), action: t('queues.unbind'), danger: true })))
     return false
@@ -213,20 +214,32 @@ export async function unbind(vhost, binding, owner) {
     if (owner)
       return changeTemporary(vhost, owner, (all) => without(all, { ...binding, exchange: source, key: routing_key }))
     /** @type {(Binding & { properties_key: string })[]} */
-    const all = await server.api('GET', between)
-    const found = all.find(
-      (one) => one.routing_key === routing_key && sorted(one.arguments) === sorted(binding.arguments),
-    )
+    const all = await getExact(between)
+    const alike = all.filter((one) => one.routing_key === routing_key)
+    const wanted = sorted(binding.arguments)
+    // Inspect's tables have rounded 64-bit integers.
+    const found =
+      alike.find((one) => sorted(one.arguments) === wanted) ??
+      alike.find((one) => JSON.stringify(JSON.parse(sorted(one.arguments))) === wanted)
     if (found) await server.api('DELETE', `${between}/${encodeURIComponent(found.properties_key)}`)
   })
 }
 
+/** A confirmation's text, and the page's producers that go with what is deleted. @param {string} text @param {{ name: string }[]} producers */
+export const withProducers = (text, producers) =>
+  producers.length
+    ? `${text} ${t('share.ownProducers', { names: producers.map(({ name }) => name).join(', ') })}`
+    : text
+
 /** @param {string} vhost @param {Kind} kind @param {string} name @param {string} [type] */
 export async function remove(vhost, kind, name, type) {
   const [title, action] = [t('queues.deleteTitle', { name }), t('topics.delete')]
+  const producers = clientsOf('rabbitmq')
+    .producers(vhost)
+    .filter(({ setup: { message } }) => kind === 'exchange' && 'exchange' in message && message.exchange === name)
   const isSure = await confirm({
     title,
-    text: t(`queues.deleteText.${type === 'stream' ? type : kind}`),
+    text: withProducers(t(`queues.deleteText.${type === 'stream' ? type : kind}`), producers),
     action,
     danger: true,
   })

@@ -3,7 +3,7 @@ import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { field } from '../../kit/field.js'
 import { formatHeaders, headersFault, parseHeaders } from '../../queues/headers.js'
-import { PARTS } from '../../queues/setup-check.js'
+import { ARRAY_HEADERS, PARTS } from '../../queues/setup-check.js'
 import { exchangeName } from '../picture/queues/cards.js'
 import { exchangesOf, shortText } from './dialogs.js'
 
@@ -97,9 +97,14 @@ function firstExchange(scene) {
   )
 }
 
+/** @param {string} text */
+const headersRule = (text) =>
+  headersFault(text) ||
+  (ARRAY_HEADERS.some((name) => Object.hasOwn(parseHeaders(text), name)) ? t('setup.arrayHeader') : '')
+
 /** @type {MessageFields<AmqpMessage>} */
 export const AMQP_FIELDS = {
-  rules: { ...SHARED.rules, key: shortText, headers: headersFault },
+  rules: { ...SHARED.rules, key: shortText, headers: headersRule },
 
   valuesOf: (message) => ({
     ...SHARED.valuesOf(message),

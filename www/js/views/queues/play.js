@@ -4,8 +4,10 @@ import { html } from 'lit'
 import { live } from 'lit/directives/live.js'
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
+import { visible } from '../../kit/field.js'
 import { during, toast } from '../../kit/toasts.js'
 import { dropped, openDefinitions } from '../../queues/definitions.js'
+import { getScene } from '../../queues/exact-api.js'
 import { formsOf } from '../../queues/forms.js'
 import { withoutOtherBrokers } from '../../queues/scenes.js'
 import { path, server } from '../../queues/server.js'
@@ -22,7 +24,7 @@ import { Stage } from './stage.js'
  */
 
 /** @param {string} vhost @returns {Promise<Scene>} */
-const loadScene = (vhost) => server.api('GET', path`tabmq/scene/${vhost}?messages=8`)
+const loadScene = (vhost) => getScene(path`tabmq/scene/${vhost}?messages=8`)
 
 export class QueuePlay extends Stage {
   /** '' until the first answer has told which ones exist. */ vhost = ''
@@ -98,7 +100,7 @@ export class QueuePlay extends Stage {
       <label
         ><span>${t('queues.vhost')}</span>
         <select name="vhost" @change=${(/** @type {Entered} */ { target }) => this.#show(target.value)}>
-          ${vhosts.map((name) => html`<option value=${name} .selected=${live(name === vhost)}>${name}</option>`)}
+          ${vhosts.map((name) => html`<option value=${name} .selected=${live(name === vhost)}>${visible(name)}</option>`)}
         </select></label
       >
       ${menu(this, { kind: 'server' }, t('queues.vhost'), [

@@ -11,6 +11,7 @@ import { download } from '../../download.js'
 import { hasUrl, visit } from '../../kit/router.js'
 import { playAddress } from '../../shell/broker.js'
 import { addressOf, destroyOpen, freeName, isInIndexedDb, known, opening, remember } from '../../state/clusters.js'
+import { greetIn } from '../../state/greeting.js'
 import { isInternalTopic } from '../../state/internal-topics.js'
 
 /** The .zip of a cluster has this file, that of a topic does not. */
@@ -173,11 +174,14 @@ class Keep extends View {
   /** @param {{ name: string, zip: Uint8Array }} snapshot */
   #importIntoNew({ name, zip }) {
     return this.job.run(t('share.importing', { name }), async (tools) => {
-      const own = freeName('imported', await known())
+      const taken = await known()
+      const own = taken.some((one) => one.name === 'imported') ? freeName('imported', taken) : 'imported'
+      let done
       remember(own, { brokers: Math.max(3, app.store.model.brokers.size), profile: 'lab' })
       const cluster = await createCluster(await opening(own, 'indexeddb'))
       try {
-        await cluster.restore(zip, this.#options(tools))
+        const { topics, records, groups } = await cluster.restore(zip, this.#options(tools))
+        done = t('share.imported', { name, topics, records, groups })
       } catch (error) {
         await destroyOpen(cluster)
         throw tools.signal.aborted
@@ -185,6 +189,7 @@ class Keep extends View {
           : new Error(`${t('share.refused')} ${inWords(error, name)}`, { cause: error })
       }
       await cluster.close()
+      greetIn(own, done)
       const address = addressOf(own, playAddress())
       // A cluster in memory would end with this page.
       if (isInIndexedDb(app.source.name)) visit(address)
@@ -195,10 +200,11 @@ class Keep extends View {
   }
 
   /** @param {string} name @param {Uint8Array} zip */
-  #import(name, zip) {
+  async #import(name, zip) {
     let leftOver = ''
+    let offer = ''
     let isCancelled = false
-    return this.job.run(
+    await this.job.run(
       t('share.importing', { name }),
       async (tools) => {
         try {
@@ -212,14 +218,19 @@ class Keep extends View {
           let why = inWords(error, name).replace(/\.?$/, '.')
           if (['topicsExist', 'groupsHaveMembers'].includes(error.why)) {
             const canCreate = hasUrl && app.source.can('runInBrowser')
-            if (canCreate) this.snapshot = { name, zip }
             why += ` ${t(canCreate ? 'share.offerNew' : 'share.needsNew')}`
+            if (canCreate) {
+              this.snapshot = { name, zip }
+              return (offer = why)
+            }
           }
           throw new Error(leftOver ? error.detail : `${t('share.refused')} ${why}`, { cause: error })
         }
       },
       { partly: () => leftOver || (isCancelled ? t('share.nothingLeft') : '') },
     )
+    // It is neither a success nor a failure.
+    if (offer) this.job.say(offer)
   }
 
   /** @param {Archive} archive */

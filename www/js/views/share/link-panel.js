@@ -23,6 +23,7 @@ const CLIENTS = { kafka: 'kafkajs', rabbitmq: 'amqplib', activemq: '@stomp/stomp
 class LinkPanel extends View {
   #job = new Job(this)
   /** As of the last time that it was read. @type {Scenario | null} */ #scenario = null
+  /** What that scenario lacks or has changed. @type {string[]} */ #warnings = []
   #link = ''
   /** @type {unknown} */ #code = ''
 
@@ -54,6 +55,7 @@ class LinkPanel extends View {
         : t('share.programHint', { client })
     return html`<h3>${t('share.scenario')}</h3>
       ${this.#scenario ? summary(this.#scenario) : ''}
+      ${this.#scenario ? this.#warnings.map((text) => html`<p class="note bad" data-note="setup-warning">${text}</p>`) : ''}
       <p class="hint">${hasLinks ? t('share.scenarioHint') : ''} ${t('share.leftOut')}</p>
       ${
         hasLinks
@@ -83,8 +85,11 @@ class LinkPanel extends View {
 
   /** @param {AbortSignal} signal */
   async #read(signal) {
-    const scenario = await present(broker(), signal)
+    /** @type {string[]} */
+    const warnings = []
+    const scenario = await present(broker(), signal, (text) => warnings.push(text))
     signal.throwIfAborted()
+    this.#warnings = warnings
     this.#scenario = scenario
     this.requestUpdate()
     return scenario

@@ -8,6 +8,7 @@ import { Job } from '../../kit/job.js'
 import { clipped } from '../../kit/parts.js'
 import { route } from '../../kit/router.js'
 import { toast } from '../../kit/toasts.js'
+import { chooseBroker } from '../../shell/broker.js'
 import { FIRST, addressOf, destroy, isInIndexedDb, remember } from '../../state/clusters.js'
 import { SETUP_FILE, VISITS_MAX, noteVisit, visitOf, visits } from '../../state/visits.js'
 import { isHeavy, withClientsStopped } from './load.js'
@@ -19,6 +20,13 @@ import { inWords, summary } from './words.js'
 
 /** The most characters of a message that lists things. */
 const MESSAGE_CHARS = 300
+
+/** They load while a link is built, so that its view follows the dialog at once. */
+const VIEWS = {
+  kafka: async () => {},
+  rabbitmq: () => import('../queues/play.js'),
+  activemq: () => import('../queues/jms/play.js'),
+}
 
 /** @type {ReturnType<typeof openDialog> | undefined} */
 let dialog
@@ -43,9 +51,13 @@ function newVisit({ brokers }, text) {
 /** Call it before the cluster is opened. It names the link's cluster in the page's address. */
 export function chooseCluster() {
   const text = route().query.get('scenario') ?? ''
-  if (route().name !== 'play' || visitOf(option('name') ?? '')?.isBuilt === false) return
+  if (route().name !== 'play') return
   try {
-    history.replaceState(history.state, '', newVisit(read(text).scenario, text))
+    const { scenario } = read(text)
+    if (visitOf(option('name') ?? '')?.isBuilt !== false)
+      history.replaceState(history.state, '', newVisit(scenario, text))
+    // A link is built at the address of Kafka's Play, which this hides meanwhile.
+    document.body.classList.toggle('opens-queues', scenario.broker !== 'kafka')
   } catch {
     // `offer` explains it, above the visitor's own cluster.
   }
@@ -106,10 +118,15 @@ function build(scenario, unknown) {
   const job = new Job({ requestUpdate: () => own.update() })
   const asksFirst = isHeavy(scenario)
   let hasStarted = !asksFirst
+  let isRefused = false
+  chooseBroker(scenario.broker)
+  // A failure shows when the view is opened.
+  const viewLoaded = VIEWS[scenario.broker]().catch(() => {})
   /** @param {Scenario} chosen */
   const start = async (chosen) => {
     hasStarted = true
-    if (!(await run(chosen, job))) return
+    if (!(await run(chosen, job, (error) => (isRefused = isPermanent(error))))) return
+    await viewLoaded
     own.close(addressOfShown(scenario))
     if (unknown.length) toast(t('share.unknown', { places: clipped(unknown.join(', '), MESSAGE_CHARS) }), 'bad')
   }
@@ -122,14 +139,18 @@ function build(scenario, unknown) {
         ${asksFirst ? button('apply-stopped', t('share.applyStopped'), withClientsStopped(scenario), 'primary') : ''}
         ${button('apply', t(hasStarted && !asksFirst ? 'share.tryAgain' : 'share.apply'), scenario)}
       </div>`
+  const back = () =>
+    html`<p><a data-do="leave" href=${addressOf(visitOf(app.source.name)?.from ?? FIRST)}>${t('share.back')}</a></p>`
   const own = show(
     () => t('share.carried'),
     () =>
       html`<div data-scenario="good">${summary(scenario)}</div>
-        ${job.running ? '' : choices()} ${job.view('scenario')}`,
+        ${job.running || isRefused ? '' : choices()} ${job.view('scenario')} ${isRefused ? back() : ''}`,
   )
   own.closed.then(() => {
     if (job.running) job.cancel()
+    // By the second frame, the view of the new address is there.
+    requestAnimationFrame(() => requestAnimationFrame(() => document.body.classList.remove('opens-queues')))
     const visit = visitOf(app.source.name)
     if (visit) noteVisit({ ...visit, isBuilt: true })
   })
@@ -137,17 +158,24 @@ function build(scenario, unknown) {
   removeOldVisits()
 }
 
-/** @param {Scenario} scenario @param {Job} job */
-function run(scenario, job) {
+/** True if a broker has refused the setup itself, so that another try would fail too. @param {Error & { status?: number, type?: string }} error */
+const isPermanent = ({ status, type = '' }) =>
+  status === 400 || status === 406 || /^INVALID_(CONFIG|PARTITIONS|TOPIC)/.test(type)
+
+/** @param {Scenario} scenario @param {Job} job @param {(error: Error) => void} failed */
+function run(scenario, job, failed) {
   const of = steps(scenario)
   let done = 0
   return job.run(
     t('share.applying'),
     async ({ signal, progress }) => {
       await app.demo.begin({ isFirstVisitEmpty: true })
-      await putOn(scenario, { signal, did: () => progress(++done, of) })
+      await putOn(scenario, { signal, did: () => progress(++done, of) }).catch((error) => {
+        failed(error)
+        throw error
+      })
     },
-    { partly: () => t('share.partly', { done, count: of }) },
+    { partly: () => (done ? t('share.partly', { done, count: of }) : t('share.incomplete')) },
   )
 }
 

@@ -12,6 +12,7 @@
 // Kafka's lists leave out default values. A link has `3.` (the version), the JSON deflated in base64url, and a checksum of
 // that, which versions 1 and 2 lack. It comes after `#`, so that no server sees it. A file has the JSON with `format`
 // and `version`.
+import { isLong, parseExact } from '../../formats/exact-json.js'
 import { pack, unpack } from '../../formats/packed-text.js'
 import { checkSetup } from '../../queues/setup-check.js'
 import { DEFAULTS as GENERATOR } from '../../work/generators.js'
@@ -27,7 +28,7 @@ export const TEXT_MAX = 8000
 /** Maximum size of the JSON that a link unpacks to. */
 export const JSON_MAX = 1 << 18
 /** Maximum size of a file. */
-export const FILE_MAX = 2_000_000
+export const FILE_MAX = SETUP_FILE.bytesMax
 const CHECKSUM_CHARS = 7
 /** Of all topics together. A cluster refuses more. */
 const REPLICAS_MAX = 60_000
@@ -154,7 +155,7 @@ export function parseFile(text) {
   if (new Blob([text]).size > FILE_MAX) throw new ScenarioError('largeFile')
   let found
   try {
-    found = JSON.parse(text)
+    found = parseExact(text)
   } catch {
     throw new ScenarioError('file')
   }
@@ -180,7 +181,7 @@ export function decode(text) {
   if (fault) throw new ScenarioError(fault === 'large' ? 'large' : 'text')
   let found
   try {
-    found = JSON.parse(json)
+    found = parseExact(json)
   } catch {
     throw new ScenarioError('json')
   }
@@ -269,7 +270,8 @@ export function read(found) {
   return { scenario, unknown }
 }
 
-const isObject = (/** @type {unknown} */ value) => value !== null && typeof value === 'object' && !Array.isArray(value)
+const isObject = (/** @type {unknown} */ value) =>
+  value !== null && typeof value === 'object' && !Array.isArray(value) && !isLong(value)
 /** True if both values have the same type. @param {unknown} value @param {unknown} other */
 const alike = (value, other) =>
   Array.isArray(other)

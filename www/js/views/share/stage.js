@@ -13,9 +13,10 @@ const queueSetups = () => import('../../queues/setup.js')
 
 /**
  * The scenario of the open cluster, with the clients of all tabs of this page.
- * @param {Scenario['broker']} broker the one that is shown @param {AbortSignal} signal @returns {Promise<Scenario>}
+ * @param {Scenario['broker']} broker the one that is shown @param {AbortSignal} signal
+ * @param {(text: string) => void} [warn] is told what the scenario lacks or has changed @returns {Promise<Scenario>}
  */
-export async function present(broker, signal) {
+export async function present(broker, signal, warn) {
   const { store, source } = app
   const topics = await topicsWithConfigs(signal)
   const tabs = [describe(), ...saved.others()]
@@ -40,18 +41,21 @@ export async function present(broker, signal) {
       .brokers()
       .filter(isDown)
       .map(({ id }) => id),
-    ...(source.can('queues') ? await describeQueues(broker) : { rabbitmq: [], activemq: [] }),
+    ...(source.can('queues') ? await describeQueues(broker, warn) : { rabbitmq: [], activemq: [] }),
   }
 }
 
-/** The shown broker has a setup even if it is empty, so that a link opens on the same. @param {Scenario['broker']} broker */
-async function describeQueues(broker) {
+/**
+ * The shown broker has a setup even if it is empty, so that a link opens on the same.
+ * @param {Scenario['broker']} broker @param {(text: string) => void} [warn]
+ */
+async function describeQueues(broker, warn) {
   const [{ describe }, { formsOf }, { checkSetup }] = await Promise.all([
     queueSetups(),
     import('../../queues/forms.js'),
     import('../../queues/setup-check.js'),
   ])
-  const rabbitmq = await describe('rabbitmq')
+  const rabbitmq = await describe('rabbitmq', warn)
   const { vhost } = formsOf('rabbitmq')
   if (broker === 'rabbitmq' && vhost && rabbitmq[0]?.vhost !== vhost)
     rabbitmq.unshift(checkSetup('rabbitmq', { vhost }))

@@ -63,6 +63,6 @@ export function inWords(error) {
   const { why, detail } = error
   const place = clipped(error.place, LIST_CHARS)
   if (why === 'wrong' && detail) return t('share.scenario.range', { place, ...detail })
-  const size = { bytes: why === 'largeFile' ? FILE_MAX : JSON_MAX }
+  const size = why === 'largeFile' ? { bytes: FILE_MAX } : `${JSON_MAX / 1024} KiB`
   return t(`share.scenario.${why}`, { place, detail, size, max: why === 'long' ? TEXT_MAX : detail })
 }

@@ -6,10 +6,15 @@ import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { attempt, toast } from '../../kit/toasts.js'
 import { commandsOf } from '../../commands/index.js'
+import * as repeaters from '../../work/repeaters.js'
 
 /** Deletes a topic after a confirmation. Returns true if it was deleted. @param {string} topic */
 export async function removeTopic(topic) {
-  const text = html`${t('topics.deleteText')}
+  const names = repeaters
+    .list()
+    .flatMap((one) => (one.topic === topic ? one.name : []))
+    .join(', ')
+  const text = html`${t('topics.deleteText')} ${names && t('share.ownProducers', { names })}
   ${copyAs(commandsOf([{ what: 'deleteTopics', given: [{ topics: [topic] }] }]))}`
   if (!(await confirm({ title: t('topics.deleteTitle', { topic }), text, action: t('topics.delete'), danger: true })))
     return false

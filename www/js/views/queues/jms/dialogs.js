@@ -11,7 +11,7 @@ import { VHOST, destinationsOf, isPlainName, stompName } from '../../../queues/j
 import { path, server } from '../../../queues/server.js'
 import { readsDestination } from '../../../queues/setup.js'
 import { queueName } from '../../picture/queues/jms.js'
-import { shortText } from '../dialogs.js'
+import { shortText, withProducers } from '../dialogs.js'
 
 /**
  * @typedef {import('../../picture/queues/types.js').Scene} Scene
@@ -53,6 +53,12 @@ async function remove(name, text, work) {
   )
 }
 
+/** @param {Destination} destination */
+const producersOf = (destination) =>
+  clientsOf('activemq')
+    .producers(VHOST)
+    .filter(({ setup: { message } }) => 'to' in message && stompName(message.to) === stompName(destination))
+
 /** Deletes a queue or a durable subscription, and the page's own clients of it. @param {Scene} scene @param {Scene['queues'][number]} queue */
 export function removeQueue(scene, queue) {
   const { name, type, subscription } = queue
@@ -67,7 +73,7 @@ export function removeQueue(scene, queue) {
         ? 'activemq.delete.subscription'
         : 'activemq.delete.queue',
   )
-  return remove(queueName(queue), text, async () => {
+  return remove(queueName(queue), withProducers(text, producersOf({ kind: 'queue', name })), async () => {
     await forget({ kind: 'queue', name }, (setup) => readsDestination(setup, queue))
     await server.api('DELETE', path`queues/${VHOST}/${name}`)
   })
@@ -75,7 +81,7 @@ export function removeQueue(scene, queue) {
 
 /** @param {string} name */
 export const removeTopic = (name) =>
-  remove(name, t('activemq.delete.topic'), async () => {
+  remove(name, withProducers(t('activemq.delete.topic'), producersOf({ kind: 'topic', name })), async () => {
     await forget(
       { kind: 'topic', name },
       (setup) => 'from' in setup && setup.from.kind === 'topic' && setup.from.name === name,

@@ -60,7 +60,10 @@ export const JMS_FIELDS = {
 
   fields(form, scene) {
     const { values } = form
-    const options = destinationsOf(scene).map(stompName)
+    const options = destinationsOf(scene).map((one) => ({
+      value: stompName(one),
+      label: `${one.name} (${t(`queues.jms.${one.kind}`)})`,
+    }))
     const hasChoice = options.length > 1
     const hasSelectors = scene.consumers.some((one) => one.selector) || scene.bindings.some((one) => one.routing_key)
     const isQueue = parseStompName(values.destination).kind === 'queue'

@@ -6,8 +6,13 @@ import { Clients, LOG, SLEEP, filledIn, indented, literal, object, program } fro
 
 const CONNECT = [
   "const brokers = (process.env.KAFKA_BROKERS ?? 'localhost:9092').split(',')",
+  '// kafkajs logs every refused request, also those that it retries by itself, such as while a group is forming.',
+  '// A request that fails for good is thrown, or is logged as a crash.',
+  'const logCreator = () => (entry) => {',
+  '  if (!/^Response |^The group is rebalancing/.test(entry.log.message)) console.error(entry.log.message)',
+  '}',
   '// Each client has an id of its own, by which the brokers and their tools name it.',
-  'const kafka = (clientId) => new Kafka({ clientId, brokers, logLevel: logLevel.ERROR })',
+  'const kafka = (clientId) => new Kafka({ clientId, brokers, logLevel: logLevel.ERROR, logCreator })',
   '// This partitioner puts a key into the same partition as the Java client does.',
   'const createPartitioner = Partitioners.DefaultPartitioner',
 ]
@@ -65,7 +70,7 @@ export function kafkajsProgram({ topics, members, producers, generators, demo, s
     CONNECT,
     creation(topics),
     ...clients.functions,
-    clients.calls,
+    [members.some(({ running }) => running) && "log('Waiting for the groups to form…')", clients.calls],
   )
 }
 

@@ -1,5 +1,6 @@
 // What the three kinds of programs share. A user's text only ever becomes a string literal, never a comment or a name.
 import { js } from '../../../commands/quoting.js'
+import { isLong } from '../../../formats/exact-json.js'
 
 /** @typedef {string | false | 0 | null | undefined | Lines} Line a line that is not a string is left out */
 /** @typedef {Line[]} Lines */
@@ -34,17 +35,28 @@ export function filledIn(text, placeholder, variable) {
   return [literal(first), ...rest.flatMap((part) => (part ? [variable, literal(part)] : [variable]))].join(' + ')
 }
 
+/** A plain `__proto__` would set the prototype. @param {string} key */
+const nameOf = (key) =>
+  key === '__proto__' ? `[${literal(key)}]` : /^[A-Za-z_$][\w$]*$/.test(key) ? key : literal(key)
+
 /** An object literal of expressions, without those that are not strings. @param {Record<string, Line>} fields */
 export function object(fields) {
   const entries = Object.entries(fields).filter(([, code]) => typeof code === 'string' && code)
-  const name = (/** @type {string} */ key) => (/^\w+$/.test(key) ? key : literal(key))
   return entries.length
-    ? `{ ${entries.map(([key, code]) => (key === code ? key : `${name(key)}: ${code}`)).join(', ')} }`
+    ? `{ ${entries.map(([key, code]) => (key === code && nameOf(key) === key ? key : `${nameOf(key)}: ${code}`)).join(', ')} }`
     : '{}'
 }
 
-/** Null for a table without entries. @param {object} table */
-export const unlessEmpty = (table) => (Object.keys(table).length ? literal(table) : null)
+/** amqplib's way to write an integer that a number would round. @param {unknown} value @returns {unknown} */
+function withLongs(value) {
+  if (isLong(value)) return { '!': 'long', value: value.rawJSON }
+  if (value === null || typeof value !== 'object') return value
+  if (Array.isArray(value)) return value.map(withLongs)
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withLongs(one)]))
+}
+
+/** An AMQP table. Null for one without entries. @param {object} table */
+export const unlessEmpty = (table) => (Object.keys(table).length ? literal(withLongs(table)) : null)
 
 /** Each client is a function of the program, which its last lines call. */
 export class Clients {
