@@ -110,7 +110,11 @@ testMore(
 
     // A second import would overwrite topics, so it is refused as a whole.
     await page.setInputFiles('[name=import-zip]', path)
-    await says(page, '[data-note=keep]', /Nothing was imported\. .* topics with these names: clicks, orders/)
+    await says(
+      page,
+      '[data-note=keep]',
+      /^This cluster already has topics with these names: clicks, orders.* new cluster/,
+    )
 
     // A topic alone, under another name.
     await page.selectOption('[name=export-what]', 'orders')

@@ -1,7 +1,7 @@
 // The fields of a message for RabbitMQ, in Play's form and in the dialog of a repeating producer.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
-import { field } from '../../kit/field.js'
+import { field, visible } from '../../kit/field.js'
 import { formatHeaders, headersFault, parseHeaders } from '../../queues/headers.js'
 import { ARRAY_HEADERS, PARTS } from '../../queues/setup-check.js'
 import { exchangeName } from '../picture/queues/cards.js'
@@ -126,7 +126,7 @@ export const AMQP_FIELDS = {
 
   suggestions(scene, message) {
     const keys = keysOf(scene, message.exchange)
-    return keys.length > 1 ? keys.map((key) => ({ label: key, message: { ...message, key, text: '' } })) : []
+    return keys.length > 1 ? keys.map((key) => ({ label: visible(key), message: { ...message, key, text: '' } })) : []
   },
 
   routeOf: ({ exchange, key, headers }) => JSON.stringify([exchange, key, headers]),
