@@ -86,7 +86,6 @@ for (const [colorScheme, width, language] of /** @type {['light' | 'dark', numbe
         if (/^(rabbit|active)mq$/.test(view)) {
           await page.click('tabmq-presets button')
           await page.click('[data-preset=cafe]')
-          if (view === 'activemq') await page.click('[data-answer=add]')
           await page.waitForSelector('.qp-consumer.running >> nth=2')
           await page.waitForSelector('dialog', { state: 'detached' })
           await check(`${address} with the café`)

@@ -124,6 +124,14 @@ testMore('a preset replaces the untouched first setup without a question', async
   await page.click('[data-preset=cafe]')
   await running(page, 4)
   await page.waitForSelector('[data-node="queue:hello"]', { state: 'detached' })
+
+  await page.waitForSelector('dialog', { state: 'detached' })
+  await add(page, 'destination', { name: 'mine' })
+  await page.click('[data-do=presets]')
+  await page.click('[data-preset=cafe]')
+  await page.click('[data-answer=add]')
+  await page.waitForSelector('dialog', { state: 'detached' })
+  await page.waitForSelector('[data-node="queue:mine"]')
 })
 
 testMore('own destinations and consumers, a delay, and clear errors for bad input', async (t) => {
