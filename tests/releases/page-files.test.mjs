@@ -20,6 +20,7 @@ const UNRELEASED = {
   'scenario.link 3': () => ['#/share', ...SCENARIO_3],
   'setup.json 3': () => ['.format:string', ...SCENARIO_3],
   'tabmq.broker 1.1': () => [':string'],
+  'tabmq.colours.rabbitmq 1.1': () => [':list', '[]:string'],
   'tabmq.visits 1.1': () => [':list', '[]:object', '[].name:string', '[].from:string', '[].isBuilt:boolean'],
 }
 
