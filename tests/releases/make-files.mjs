@@ -110,6 +110,8 @@ async function ofCluster(page) {
   await page.goto('about:blank')
   await page.goto(start.replace(/#.*/, `#/share?scenario=${seal(JSON.stringify(SCENARIO))}`))
   await linkIsOpen(page)
+  // Play stores the queues' colours when it draws them.
+  await page.waitForSelector('[data-node="queue:billing"]')
   const { hash } = new URL(await linkMadeIn(page))
   const setup = await readFile(await saved(page, '[data-do=save-setup]'))
   await closeDialogs(page)
