@@ -172,7 +172,7 @@ export function deathsOf(content) {
  */
 export function beforeDeaths(content) {
   if (!deathsOf(content).length) return null
-  const [type, table] = /** @type {[string, Header[]][]} */ (headerOf(content, 'x-death')?.[2]).at(-1) ?? []
+  const [type, table] = /** @type {[string, Header[]][]} */ (headerOf(content, 'x-death')?.[2] ?? []).at(-1) ?? []
   const fields = new Map(type === 'table' ? table?.map(([name, , value]) => [plain(name), value]) : [])
   const [exchange, keys] = [fields.get('exchange'), fields.get('routing-keys')]
   const key = Array.isArray(keys) && Array.isArray(keys[0]) ? keys[0][1] : null
