@@ -31,7 +31,7 @@ await says(page, '[data-sentence]', /^(?=.*Hello, Kafka).*barista/)
 await take('screenshot')
 
 await go('#/rabbitmq')
-await page.click('tabmq-presets button')
+await page.click('tabmq-rabbitmq tabmq-presets button')
 await page.click('[data-preset=cafe]')
 await page.waitForSelector('dialog', { state: 'detached' })
 await page.waitForSelector('.running [data-do=ack-cook]')

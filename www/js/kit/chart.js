@@ -129,7 +129,7 @@ class Chart extends View {
         cursor: { y: false },
         scales: { y: { range: (_, __, max) => [0, max > 0 ? max * 1.1 : 1] } },
         axes: [
-          { ...axis, size: 28, space: 80, incrs: TIME_STEPS, values: (_, ticks) => ticks.map((at) => time(at * 1000)) },
+          { ...axis, size: 28, space: 96, incrs: TIME_STEPS, values: (_, ticks) => ticks.map((at) => time(at * 1000)) },
           {
             ...axis,
             size: (_, labels) => axisWidth(labels),
