@@ -110,7 +110,10 @@ testByName('an element shows every view, and follows links that reload its page'
   ]
   for (const view of views) {
     await page.locator('tabmq-cluster').evaluate((element, view) => element.setAttribute('view', view), view)
-    await frame.locator(`main > tabmq-${view.replace(/^lessons.*/, 'learn')} h1`).first().waitFor()
+    await frame
+      .locator(`main > tabmq-${view.replace(/^lessons.*/, 'learn')} h1`)
+      .first()
+      .waitFor()
     if (view.endsWith('mq')) await frame.locator('.qp-consumer.running').first().waitFor()
   }
   await page.locator('tabmq-cluster').evaluate((element) => element.setAttribute('view', 'share'))

@@ -106,7 +106,11 @@ export class Inspector extends View {
     const own = entries.filter(({ isForeign }) => !isForeign)
     const all = this.showsForeign ? entries : own
     const wanted = this.filter.trim().toLowerCase()
-    const rows = all.filter(({ name, vhost }) => `${name} ${vhost}`.toLowerCase().includes(wanted))
+    // Each virtual host has seven exchanges of the server's own, which would hide the user's.
+    const isBuiltIn = (/** @type {Row} */ { name }) => Number(this.#kind === 'exchange' && /^(amq\.|$)/.test(name))
+    const rows = all
+      .filter(({ name, vhost }) => `${name} ${vhost}`.toLowerCase().includes(wanted))
+      .sort((a, b) => isBuiltIn(a) - isBuiltIn(b))
     /** @type {import('../../kit/table.js').Column<Row>[]} */
     const columns = [
       {

@@ -17,6 +17,21 @@ const [PIECES_MAX, SEARCH_MS] = [16, 15_000]
 /** The order of steps within one ms. */
 const ORDER = ['sent', 'truncated', 'appended', 'copied', 'watermark', 'acked', 'delivered', 'committed', 'lost']
 
+/** The steps that can happen only after a step of the leader. @type {Record<string, string[]>} */
+const EFFECTS = { appended: ['copied', 'watermark', 'delivered'], watermark: ['delivered'] }
+
+/**
+ * Brokers report late and separately, so a step of the leader gets the time of its first effect if that is earlier.
+ * @param {import('../../state/ledger/journal.js').Step[]} steps
+ */
+function causesFirst(steps) {
+  if (steps.filter(({ kind }) => kind === 'appended').length > 1) return steps
+  return steps.map((step) => {
+    const effects = steps.filter(({ kind }) => EFFECTS[step.kind]?.includes(kind))
+    return { ...step, at: Math.min(step.at, ...effects.map(({ at }) => at)) }
+  })
+}
+
 export class RecordHistory {
   #topic
   #place
@@ -74,7 +89,7 @@ export class RecordHistory {
     const news = journal.since(this.#seen, ({ book, from, to }) => book === own && from <= offset && offset < to)
     this.#seen = journal.count
     this.#isCut ||= this.#steps.length + news.length > STEPS_MAX
-    this.#steps = [...this.#steps, ...news]
+    this.#steps = causesFirst([...this.#steps, ...news])
       .sort((a, b) => Math.floor(a.at) - Math.floor(b.at) || ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind))
       .slice(0, STEPS_MAX)
   }
