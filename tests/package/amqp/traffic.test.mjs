@@ -143,7 +143,7 @@ test('a message that the journal has not stored is not reported as delivered', a
   const { cluster, queues, api, client, recent, record } = await start(t, {})
   await record()
   const cook = await client('cook')
-  /** @type {string[]} */ const [got, traced] = [[], []]
+  const [got, traced] = [[], []]
   await cook.assertQueue('work')
   await cook.consume('work', (message) => got.push(String(message?.content)))
   queues.on('trace', (events) => traced.push(...events.map(({ type }) => type)))

@@ -15,13 +15,13 @@ export function untilWith(defaults) {
    * @param {string | (() => string)} what for the message: "the consumer has all records"
    * @param {() => T | Promise<T>} probe
    * @param {{ timeoutMs?: number }} [limits]
-   * @returns {Promise<T>}
+   * @returns {Promise<Exclude<T, false>>}
    */
   return async function until(what, probe, { timeoutMs = defaults.timeoutMs } = {}) {
     const deadline = performance.now() + timeoutMs
     for (;;) {
       const value = await probe()
-      if (value) return value
+      if (value) return /** @type {Exclude<T, false>} */ (value)
       if (performance.now() > deadline) {
         const wanted = typeof what === 'function' ? what() : what
         throw new DeadlineError(`not within ${timeoutMs} ms: ${wanted} (last: ${value})`)
