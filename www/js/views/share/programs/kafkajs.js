@@ -6,13 +6,9 @@ import { Clients, LOG, SLEEP, filledIn, indented, literal, object, program } fro
 
 const CONNECT = [
   "const brokers = (process.env.KAFKA_BROKERS ?? 'localhost:9092').split(',')",
-  '// kafkajs logs every refused request, also those that it retries by itself, such as while a group is forming.',
-  '// A request that fails for good is thrown, or is logged as a crash.',
-  'const logCreator = () => (entry) => {',
-  '  if (!/^Response |^The group is rebalancing/.test(entry.log.message)) console.error(entry.log.message)',
-  '}',
   '// Each client has an id of its own, by which the brokers and their tools name it.',
-  'const kafka = (clientId) => new Kafka({ clientId, brokers, logLevel: logLevel.ERROR, logCreator })',
+  '// The log is off, because kafkajs also logs the errors that it retries. Others are thrown, or crash a consumer.',
+  'const kafka = (clientId) => new Kafka({ clientId, brokers, logLevel: logLevel.NOTHING })',
   '// This partitioner puts a key into the same partition as the Java client does.',
   'const createPartitioner = Partitioners.DefaultPartitioner',
 ]
@@ -117,6 +113,7 @@ function consumer({ clientId, group, topics, kind, sessionTimeout, commit, commi
     kind !== 'classic' &&
       `// In the setup, this is a ${kind === 'share' ? 'share group' : 'group with the new consumer protocol'}. kafkajs has only classic groups.`,
     `const consumer = kafka(${literal(clientId)}).consumer(${object({ groupId: literal(group), ...timeouts })})`,
+    'consumer.on(consumer.events.CRASH, ({ payload }) => console.error(payload.error))',
     'await consumer.connect()',
     `await consumer.subscribe({ topics: ${literal(topics)}, fromBeginning: ${fromBeginning} })`,
     'await consumer.run({',
