@@ -28,7 +28,7 @@ async function watchSite(t) {
       return {}
     },
   })
-  defer(t, () => site.close())
+  defer(t, () => site.close(), { last: true })
   return { site, requests }
 }
 

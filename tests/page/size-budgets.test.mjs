@@ -21,7 +21,7 @@ async function checkDownloads(t, budget, visit) {
       return {}
     },
   })
-  defer(t, () => site.close())
+  defer(t, () => site.close(), { last: true })
   const page = await visit(site)
   await page.waitForLoadState('networkidle')
   await page.close()

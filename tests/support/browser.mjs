@@ -47,7 +47,8 @@ export async function startSite(t, mounts = {}) {
       ...mounts,
     },
   })
-  defer(t, () => site.close())
+  // A page that outlived its site would report the scripts that it can no longer load.
+  defer(t, () => site.close(), { last: true })
   return site
 }
 

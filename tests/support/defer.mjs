@@ -10,11 +10,12 @@ const cleanups = new WeakMap()
  * profile while it runs.) Runs all of them, even if one throws.
  * @param {TestContext} t
  * @param {() => unknown} undo
+ * @param {{ last?: boolean }} [order] last: after everything that is deferred so far, too
  */
-export function defer(t, undo) {
+export function defer(t, undo, { last = false } = {}) {
   const known = cleanups.get(t)
   if (known) {
-    known.push(undo)
+    known[last ? 'unshift' : 'push'](undo)
     return
   }
   const stack = [undo]

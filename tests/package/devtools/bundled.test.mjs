@@ -76,7 +76,7 @@ async function use(t, url) {
 /** @param {TestContext} t @param {string} folder @param {Record<string, string>} [headers] */
 async function useBuild(t, folder, headers = {}) {
   const site = await serve({ mounts: { '/': folder }, headers: () => headers })
-  defer(t, () => site.close())
+  defer(t, () => site.close(), { last: true })
   await use(t, site.url)
 }
 

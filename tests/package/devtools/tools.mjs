@@ -14,7 +14,7 @@ export async function openSite(t, csp = `${CSP}; worker-src 'self' blob:`) {
     },
     headers: (url) => (url.endsWith('.html') ? { 'content-security-policy': csp } : {}),
   })
-  defer(t, () => site.close())
+  defer(t, () => site.close(), { last: true })
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/blank.html`)
   return { browser, page, frame: page.frameLocator('iframe') }

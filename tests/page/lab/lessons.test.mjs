@@ -211,7 +211,7 @@ testMore(
       mounts: { '/': fromRoot('examples/blog'), '/node_modules/tabmq/': fromRoot('dist/sdk') },
       headers,
     })
-    defer(t, () => site.close())
+    defer(t, () => site.close(), { last: true })
     const { context } = await openChromium(t, { options: { viewport: { width: 1280, height: 500 } } })
     await context.addInitScript(() => {
       const get = () => {

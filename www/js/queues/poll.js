@@ -1,5 +1,6 @@
 // Keeps an answer of the queue server current while its view is seen. It rests while the page is hidden or paused.
 import { app } from '../app.js'
+import { resumePlay } from './resume.js'
 import { server } from './server.js'
 
 const EVERY_MS = 1000
@@ -35,10 +36,9 @@ export class Poll {
       this.#host.requestUpdate()
       this.refresh()
     }
-    const opened = async () => {
+    const opened = () => {
       changed()
-      // After a reload, Play's clients run again with any view of queues.
-      if (app.isPlayground) (await import('./clients.js')).resumeClients()
+      resumePlay()
     }
     this.#host.own(server.onChange(changed))
     // The server's state shows a failure.

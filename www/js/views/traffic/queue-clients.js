@@ -3,6 +3,7 @@ import { html } from 'lit'
 import { app } from '../../app.js'
 import { rich, t, time } from '../../i18n/index.js'
 import { emptyState } from '../../kit/parts.js'
+import { resumePlay } from '../../queues/resume.js'
 import { path, server } from '../../queues/server.js'
 import { counts, isJms, keyOf, totalOf } from '../../queues/traffic-counts.js'
 import { hrefOf, serverNotice, withoutValue } from '../queues/common.js'
@@ -41,10 +42,8 @@ export class QueueClients {
 
   /** @param {() => void} changed */
   watch(changed) {
-    // After a reload, the clients that the user has built in Play start with the first view of the queues.
-    const resume = async () => (await import('../../queues/clients.js')).resumeClients()
     // The server's state shows a failure.
-    if (app.isPlayground && !server.absence) server.open().then(resume, () => {})
+    if (app.isPlayground && !server.absence) server.open().then(resumePlay, () => {})
     return counts.watch(changed)
   }
 
