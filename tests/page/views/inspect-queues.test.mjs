@@ -246,7 +246,10 @@ testMore('Inspect counts, retries, purges, unbinds and deletes, and scrolls thro
   await pick(page, 'recent', 'astray')
   await says(page, '[data-step=unroutable]', /no queue named “nowhere”/)
 
-  for (let n = 0; n < 100_000; n++) {
+  shop.sendToQueue('copy', Buffer.from('m0'))
+  // These exceed the recording's 8 MiB. Of the small ones, only a sample is recorded, whose size depends on the machine.
+  for (let n = 0; n < 200; n++) shop.sendToQueue('nowhere', Buffer.alloc(60_000))
+  for (let n = 1; n < 100_000; n++) {
     shop.sendToQueue('copy', Buffer.from(`m${n}`))
     if (n % 5000 === 4999) await shop.waitForConfirms()
   }
