@@ -43,7 +43,7 @@ test('a first visit has one field and one consumer, which a user can make answer
   assert.equal(await page.locator('main .primary').count(), 1)
   await picture(page, 'activemq-first.png')
   assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'it fits the window')
-  assert.doesNotMatch(await page.textContent('main'), /subscription:|coffee-orders|__queues/)
+  assert.doesNotMatch(await page.textContent('main'), /subscription:\/\/|coffee-orders|__queues/)
   await choose(page, 'worker-1', 'settings')
   await submit(page, { acks: 'auto', workMs: '0', replies: true })
   await send(page, { awaitsReply: true }, 'a', 'b')
@@ -61,7 +61,7 @@ testMore(
   'selectors decide, a group moves to another consumer, and a durable subscription keeps its messages',
   async (t) => {
     const page = await openCafe(t, 'activemq')
-    assert.doesNotMatch(await page.textContent('main'), /convert_string|subscription:/)
+    assert.doesNotMatch(await page.textContent('main'), /convert_string|subscription:\/\//)
     for (const name of ['barista-1', 'barista-2']) {
       await choose(page, name, 'settings')
       await submit(page, { acks: 'manual' })

@@ -60,7 +60,8 @@ testMore(
     assert.deepEqual(await violations(page), [])
     await picture(page, 'activemq-queues.png')
     await page.click('[data-panel=schedules] button:has-text("daily")')
-    await says(page, 'dialog [data-part=value] pre', /^daily$/)
+    // Until the page has fetched the recording, the viewer shows what the row knows.
+    await says(page, 'dialog :is([data-part=value], [data-part=part-0]) pre', /^daily$/)
     await page.keyboard.press('Escape')
     await page.click('[data-panel=schedules] [data-do=delete]')
     await submit(page)
