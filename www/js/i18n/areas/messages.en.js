@@ -224,6 +224,7 @@ export default {
     one: 'Show {count} more that belongs to another broker',
     other: 'Show {count} more that belong to other brokers',
   },
+  'inspect.noSteps': 'This history is incomplete: the page has no recorded steps of this message.',
   'inspect.scheduledFor': 'It is scheduled to go to {destination} at {time}.',
   'inspect.someSchedules':
     'There are {count} in all queues and topics. Only the {shown} that were scheduled first are listed.',

@@ -199,6 +199,7 @@ export default {
   'inspect.prefetch': '프리페치',
   'inspect.noAcks': 'ack를 보내지 않음',
   'inspect.foreign': '다른 브로커의 항목 {count}개도 보기',
+  'inspect.noSteps': '이 이력은 불완전합니다. 페이지에 이 메시지의 기록된 단계가 없습니다.',
   'inspect.scheduledFor': '{time}에 {destination}{으로/로} 가도록 예약되어 있습니다.',
   'inspect.someSchedules': '모든 큐와 토픽에 {count}개가 있으며, 먼저 예약된 {shown}개만 표시합니다.',
 }

@@ -222,7 +222,7 @@ function openScheduled({ destination, due, properties, payload, payload_encoding
     lead: isCut ? t('records.cut', { shown: { bytes: SCHEDULE_BYTES_MAX }, size: { bytes: size } }) : '',
     parts: [{ label: t('messages.body') + (encoding === 'base64' ? ' (base64)' : ''), text: payload }],
     steps: [{ text: t('inspect.scheduledFor', { destination, time: timeOf(due ?? 0) }) }],
-    notes: [t('messages.notRecorded')],
+    notes: [t('inspect.noSteps')],
   })
 }
 
