@@ -18,6 +18,7 @@ pub mod control;
 pub mod error;
 pub mod fetch_session;
 pub mod frame;
+pub mod login;
 pub mod marker;
 pub mod messages;
 pub mod records;

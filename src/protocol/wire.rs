@@ -166,16 +166,16 @@ fn response_header_since(key: ApiKey, flexible_since: i16) -> i16 {
     if key == ApiKey::ApiVersions { i16::MAX } else { flexible_since }
 }
 
-fn unknown(key: i16) -> DecodeError {
+pub(super) fn unknown(key: i16) -> DecodeError {
     DecodeError::UnknownApi { key }
 }
 
-fn malformed(reason: &'static str) -> DecodeError {
+pub(super) fn malformed(reason: &'static str) -> DecodeError {
     DecodeError::Malformed { reason }
 }
 
 /// Skips the header's tagged fields, if it has any.
-fn after_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
+pub(super) fn after_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
     if has_tags { Codec::read(bytes, &mut NoFields, 0, 0).map_err(malformed) } else { Ok(bytes) }
 }
 
@@ -208,7 +208,7 @@ fn write_request(
     write_frame(&mut header, message, version, flexible_since, flexible_since)
 }
 
-fn write_frame(
+pub(super) fn write_frame(
     header: &mut dyn Record,
     body: &mut dyn Record,
     version: i16,

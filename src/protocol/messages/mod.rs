@@ -131,7 +131,7 @@ macro_rules! message {
     };
     (@tagged $codec:ident ($field:expr) ($($default:expr)?) $($facts:tt)*) => {};
 }
-use message;
+pub(crate) use message;
 
 macro_rules! name {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {
