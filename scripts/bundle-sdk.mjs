@@ -59,16 +59,17 @@ const forNode = (/** @type {string} */ format) => ({
   setup(/** @type {import('esbuild').PluginBuild} */ { onLoad, onResolve }) {
     onResolve({ filter: /^\.\/browser\.js$/ }, () => ({ path: join(sources, 'node/index.js'), sideEffects: false }))
     // By package.json these have no side effects, but they are what thread.js does.
-    onResolve({ filter: /^(\.\/thread|\.\.\/(amqp-)?worker)\.js$/ }, ({ resolveDir, path }) => ({
+    onResolve({ filter: /^(\.\/runtime\/thread|\.\.\/(amqp-)?worker)\.js$/ }, ({ resolveDir, path }) => ({
       path: join(resolveDir, path),
       sideEffects: true,
     }))
-    onResolve({ filter: /^\.\.\/index\.js$/ }, () => ({
-      path: format === 'cjs' ? './node.cjs' : './node.js',
-      external: true,
-    }))
+    onResolve({ filter: /^(\.\.\/)+index\.js$/ }, ({ resolveDir, path }) =>
+      join(resolveDir, path) === join(sources, 'index.js')
+        ? { path: format === 'cjs' ? './node.cjs' : './node.js', external: true }
+        : undefined,
+    )
     onResolve({ filter: /^\.\/ui\.js$/ }, () => ({ path: './ui.js', external: true }))
-    onResolve({ filter: /^bufferutil$/ }, () => ({ path: join(sources, 'node/masks.js') }))
+    onResolve({ filter: /^bufferutil$/ }, () => ({ path: join(sources, 'node/runtime/masks.js') }))
     // Its build for Node has `require`, which a module lacks.
     onResolve({ filter: /^yaml$/ }, () => ({ path: join(sources, '../../node_modules/yaml/browser/index.js') }))
     // A thread's script is a text, beside which there is no file: it contains ws.
@@ -83,10 +84,10 @@ const forNode = (/** @type {string} */ format) => ({
   },
 })
 
-const GLOBALS = join(sources, 'node/globals.js')
+const GLOBALS = join(sources, 'node/runtime/globals.js')
 const CONTEXT_CLASSES = /instanceof (ArrayBuffer|Date|Error|Map|Promise|RegExp|Set|Uint8Array|URL)\b/g
 
-/** For the bundles that a test runner loads: they use node/globals.js. */
+/** For the bundles that a test runner loads: they use node/runtime/globals.js. */
 const forTestRunners = {
   name: 'for-test-runners',
   setup(/** @type {import('esbuild').PluginBuild} */ { initialOptions, onLoad, onResolve }) {
@@ -198,10 +199,14 @@ _wasm.load = async () => (await import('./${prefix}inline.js'))._wasm.load()
 const INLINE_LIMIT_BYTES = 4096
 const HUB_PADDING = `// Padding: Vite turns a smaller file into a data: URL, which tabs can't share.\n//${'.'.repeat(INLINE_LIMIT_BYTES)}\n`
 
-/** The script of a thread that serves ports, for the bundle that starts it. @param {string} name */
-const portsThread = async (name) => ({
+/** The script of a thread that serves ports, for the bundle that starts it. @param {string} folder @param {string} name */
+const portsThread = async (folder, name) => ({
   'ports-embedded.js': exporting({
-    portsText: await bundle(`${name}-thread.js`, { format: 'iife', source: `node/${name}-worker.js`, node: true }),
+    portsText: await bundle(`${name}-thread.js`, {
+      format: 'iife',
+      source: `node/ports/${folder}/${name}-worker.js`,
+      node: true,
+    }),
   }),
 })
 
@@ -228,7 +233,7 @@ async function bundleAmqp() {
   const thread = await bundle('amqp-thread.js', { format: 'iife', source: 'node/amqp-worker.js', node: true })
   const inNode = {
     source: 'node/amqp.js',
-    texts: { ...having(thread), ...(await portsThread('queue-ports')) },
+    texts: { ...having(thread), ...(await portsThread('queues', 'queue-ports')) },
     node: true,
   }
   await bundle('amqp.node.js', { format: 'esm', ...inNode })
@@ -247,12 +252,12 @@ const threadText = await bundle('thread.js', { format: 'iife', source: 'node/wor
 const withoutWasm = exporting({ workerText: threadText }) + 'export const wasmText = undefined, hubText = undefined\n'
 const nodeParts = {
   source: 'index.js',
-  texts: { 'embedded.js': withoutWasm, ...(await portsThread('gates')) },
+  texts: { 'embedded.js': withoutWasm, ...(await portsThread('kafka', 'gates')) },
   node: true,
 }
 await bundle('node.js', { format: 'esm', ...nodeParts })
 await bundle('node.cjs', { format: 'cjs', ...nodeParts })
-await bundle('cli.js', { format: 'esm', source: 'node/command.js', node: true })
+await bundle('cli.js', { format: 'esm', source: 'node/cli/command.js', node: true })
 await bundle('ui.js', { format: 'esm', source: 'node/ui.js', node: true })
 await bundle('ws.cjs', { format: 'cjs', source: 'node/ws.js', node: true })
 await bundle('inline.js', {

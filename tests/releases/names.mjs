@@ -46,7 +46,7 @@ function sourceNames(root) {
     )
   const row = /\bRow(?:::new|::unset)?\(\s*"([a-z0-9.]+)"/g
   const flags = Object.entries({
-    cli: 'tabmq',
+    cluster: 'tabmq',
     attach: 'tabmq attach',
     pipe: 'tabmq pipe',
     arguments: 'tabmq attach|pipe',
@@ -55,10 +55,10 @@ function sourceNames(root) {
     // The first releases had no crate `base`.
     config: ['src/base/config', 'src/base/config.rs', 'src/config', 'src/config.rs'].flatMap((path) => find(path, row)),
     flag: flags.flatMap(([file, command]) => [
-      ...find(`www/sdk/node/${file}.js`, /([\w-]+)'?: \{ type: '(?:string|boolean)'/g).map(
+      ...find(`www/sdk/node/cli/${file}.js`, /([\w-]+)'?: \{ type: '(?:string|boolean)'/g).map(
         (name) => `${command} --${name}`,
       ),
-      ...find(`www/sdk/node/${file}.js`, /short: '(\w)'/g).map((name) => `${command} -${name}`),
+      ...find(`www/sdk/node/cli/${file}.js`, /short: '(\w)'/g).map((name) => `${command} -${name}`),
     ]),
     page: [
       ...find('www/js/shell/routes.js', /^ {4}(\w+)[:,]/gm).map((name) => `#/${name}`),

@@ -17,7 +17,7 @@ export type ToBroker =
    * address, and the address at which it has `reached` the broker.
    */
   | { type: 'connectClient'; host: string; reached?: string | undefined }
-  /** With a port that brings further connections: see node/acceptors.js. */
+  /** With a port that brings further connections: see node/ports/acceptors.js. */
   | { type: 'addAcceptor' }
   /** The TCP port of each broker, and the host of those that advertise one, by id, for clients that came through TCP. */
   | { type: 'advertise'; ports: [number, number][]; hosts?: [number, string][] }

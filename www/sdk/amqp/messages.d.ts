@@ -77,7 +77,7 @@ export type Incoming = FromRouter | FromHost | (ToHost & { from: string })
 /** Where the journal is. With `tcp`, in a Kafka cluster that the worker reaches by itself. */
 export interface Journal {
   servers: string[]
-  tcp?: { ssl: import('../node/tcp.js').Tls; sasl?: import('../index.js').SaslOptions }
+  tcp?: { ssl: import('../node/ports/tcp.js').Tls; sasl?: import('../index.js').SaslOptions }
 }
 
 /** What the queues need of a cluster's tab (tabs/queue-link.js), or of a process with only a journal. */
@@ -123,7 +123,7 @@ export type ToWorker =
   | { type: 'accept'; tab: string; name: string; protocol: Protocol }
   /** With a port that brings further connections and requests, of the tab `tab`: see `ToAcceptor`. */
   | { type: 'addAcceptor'; tab: string }
-  /** With the acceptor of the broker with this host name (node/acceptors.js); without a port if the broker is down. */
+  /** With the acceptor of the broker with this host name (node/ports/acceptors.js); without a port if the broker is down. */
   | { type: 'useAcceptor'; broker: string; from: string | undefined }
   /** Closes the connections of a tab, or those of all tabs and the acceptor. */
   | { type: 'hangUp'; tab?: string }

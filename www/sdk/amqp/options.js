@@ -31,7 +31,7 @@ const journal = {
   check: (v) => serversOf(v).length > 0 && serversOf(v).every((server) => placeAt(server)),
   want: "the address of a Kafka broker, such as 'localhost:9092', or a list of them",
 }
-/** @type {Rule<import('../node/tcp.js').Tls>} */
+/** @type {Rule<import('../node/ports/tcp.js').Tls>} */
 const ssl = {
   default: false,
   check: (v) => typeof v === 'boolean' || (typeof v === 'object' && isCloneable(v)),

@@ -1,5 +1,5 @@
 // TCP for Kafka clients outside this process: each broker has a port of its own, its gate. In Node the gates are this
-// process's own (node/gates.js); a page has the gates of `npx tabmq attach` (cluster/attach.js).
+// process's own (node/ports/kafka/gates.js); a page has the gates of `npx tabmq attach` (cluster/attach.js).
 //
 // A port is open while its broker runs. When the broker crashes or stops, the port closes with all its connections, as
 // that of a process which ends, and it opens again with the broker. A broker that was killed silently keeps both.
@@ -16,7 +16,7 @@ const PORT_WAIT_MS = 2000
  * @property {(listener: (event: any) => void) => () => void} watch
  * @property {(id: number, client: string, reached: string) => MessagePort} accept as `connect` of Gate
  * @property {(id: number, port: MessagePort) => void} addAcceptor gives a broker its end of an acceptor
- *   (node/acceptors.js), now or when it starts
+ *   (node/ports/acceptors.js), now or when it starts
  * @property {(ports: [number, number][], hosts: [number, string][]) => void} advertise tells the brokers the port of
  *   each broker, and the host of those that advertise one
  * @property {AbortSignal} closed
@@ -44,7 +44,7 @@ export class Listening {
   /** By broker. @type {Map<number, BrokerGate>} */ #gates = new Map()
   /** Ports that are being opened, by broker. @type {Map<number, Promise<void>>} */ #opening = new Map()
 
-  /** Of the queue server's ports. @type {import('../node/queue-ports.js').QueuePorts['urls']} */ urls = {}
+  /** Of the queue server's ports. @type {import('../node/ports/queues/queue-ports.js').QueuePorts['urls']} */ urls = {}
   /** Undoes what clients have changed at the ports, for `cluster.reset`. */ reset = async () => {}
 
   /**

@@ -10,7 +10,7 @@ import { relay } from './tunnel.js'
  * @typedef {{ method: string, path: string, body: string, login?: { user: string, password: string } }} ApiRequest
  * @typedef {import('../amqp.js').Protocol} Protocol
  * @typedef {Object} QueueServer
- * @property {(name: string, protocol: Protocol) => import('../node/splice.js').PortLike} connect name: the addresses of
+ * @property {(name: string, protocol: Protocol) => import('../node/ports/splice.js').PortLike} connect name: the addresses of
  *   both ends
  * @property {(request: ApiRequest) => Promise<{ status: number, body: string }>} request
  */

@@ -1,3 +1,3 @@
 // The script of the queue server's thread in Node.
-import './thread.js'
+import './runtime/thread.js'
 import '../amqp-worker.js'

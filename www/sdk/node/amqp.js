@@ -4,8 +4,8 @@ import { linkOf, openOnCluster, openOnJournal, stompSockets } from '../amqp/inde
 
 // For `listen`, `attach` and the command. They are no part of the package's API.
 export { serveAttached } from '../net/index.js'
-export { openQueuePorts } from './queue-ports.js'
-export { openQueuePortsInThread } from './queue-ports-thread.js'
+export { openQueuePorts } from './ports/queues/queue-ports.js'
+export { openQueuePortsInThread } from './ports/queues/queue-ports-thread.js'
 
 /** @param {unknown} cluster or the options, with `journal` @param {unknown} [options] */
 export function openQueues(cluster, options) {

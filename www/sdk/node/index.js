@@ -1,5 +1,5 @@
 // The parts for Node: threads, TCP and `npx tabmq`. In the bundles for Node, this file takes the place of
-// platform/browser.js. command.js, ui.js, worker.js and ws.js are bundled by themselves (scripts/bundle-sdk.mjs).
+// platform/browser.js. cli/command.js, ui.js, worker.js and ws.js are bundled by themselves (scripts/bundle-sdk.mjs).
 export * from './platform.js'
-export { sortConfigs } from './configs.js'
+export { sortConfigs } from './config/configs.js'
 export { newFaults } from './faults.js'

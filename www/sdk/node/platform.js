@@ -6,13 +6,13 @@ import { setInterval } from 'node:timers'
 import { Worker } from 'node:worker_threads'
 import { TabmqStartError, flattened, restored } from '../base/index.js'
 import { WASM_NAME, wasmFile, workerText } from '../platform/index.js'
-import { onmessage } from './ports.js'
+import { onmessage } from './runtime/message-ports.js'
 
 export { openFolder } from './folder/data-folder.js'
 export { readFolder } from './folder/read-folder.js'
-export { listen } from './listen.js'
-export { hangUp } from './ports.js'
-export { tcp } from './tcp.js'
+export { listen } from './ports/listen.js'
+export { hangUp } from './runtime/message-ports.js'
+export { tcp } from './ports/tcp.js'
 
 /** @param {string} name */
 export const closedHere = (name) => `The cluster '${name}' is closed in this process`

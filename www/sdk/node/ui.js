@@ -3,8 +3,8 @@
 import { randomUUID } from 'node:crypto'
 import { recordTraffic } from '../base/index.js'
 import { FarPort, Tunnel, VERSION } from '../net/index.js'
-import { Entrance } from './entrance.js'
-import { site } from './site.js'
+import { Entrance } from './ports/page/entrance.js'
+import { site } from './ports/page/site.js'
 
 /**
  * Resolves with the page's address. Whoever knows it can use the cluster.

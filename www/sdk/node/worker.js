@@ -1,5 +1,5 @@
 // The script of a broker's thread in Node.
-import { beforeMessage } from './thread.js'
+import { beforeMessage } from './runtime/thread.js'
 import '../worker.js'
 import { totalmem } from 'node:os'
 import { BrokerFiles } from './folder/broker-files.js'

@@ -1,4 +1,4 @@
-// A page reaches a Kafka cluster through `npx tabmq pipe`. The command opens a TCP connection (node/pipe.js) for each
+// A page reaches a Kafka cluster through `npx tabmq pipe`. The command opens a TCP connection (node/cli/pipe.js) for each
 // connection that a client of this page wants, and all of them share one WebSocket.
 import { KafkaJSConnectionError, KafkaJSSASLAuthenticationError, coded } from '../base/index.js'
 import { clientPort, dial } from '../net/index.js'

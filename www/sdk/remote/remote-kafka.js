@@ -1,4 +1,4 @@
-// Clients of a Kafka cluster that tabmq does not run. Node connects to it over TCP (node/tcp.js). A page can't, so it
+// Clients of a Kafka cluster that tabmq does not run. Node connects to it over TCP (node/ports/tcp.js). A page can't, so it
 // needs `npx tabmq pipe` (pipe.js).
 import {
   DAY_MS,

@@ -17,7 +17,7 @@ const RESPONSE_BYTES_MAX = 65536
 /** Kafka takes one re-authentication a second. */
 const SESSION_MS_MIN = 1000
 
-/** @typedef {Pick<import('../node/splice.js').PortLike, 'onmessage' | 'postMessage' | 'close'>} Port */
+/** @typedef {Pick<import('../node/ports/splice.js').PortLike, 'onmessage' | 'postMessage' | 'close'>} Port */
 
 /**
  * Returns a port to use in the place of `broker`.

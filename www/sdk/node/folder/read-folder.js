@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { join, resolve } from 'node:path'
 import { KafkaJSNonRetriableError } from '../../base/index.js'
-import { jsonText } from '../json-text.js'
+import { jsonText } from '../config/json-text.js'
 import { VERSION } from './data-folder.js'
 import { Generations, checksumOf } from './generations.js'
 import { holderOf } from './lock.js'

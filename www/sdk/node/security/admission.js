@@ -20,7 +20,7 @@ const HEADER_BYTES = 14
 /** When the port holds more bytes than this, it lets the socket be ahead by a whole request. */
 const WIDEN_AT_BYTES = 64 * 1024
 
-/** @typedef {import('../splice.js').PortLike} PortLike */
+/** @typedef {import('../ports/splice.js').PortLike} PortLike */
 
 /** The socket's end. It must report the bytes that it has taken. @implements {PortLike} */
 export class Admission {

@@ -7,7 +7,7 @@ import { Users } from './users.js'
 /** The scheme of a URL with TLS, by that without. */
 const TLS_SCHEMES = { amqp: 'amqps', stomp: 'stomp+ssl', ws: 'wss', tcp: 'ssl', http: 'https' }
 
-/** @typedef {import('../splice.js').PortLike} PortLike */
+/** @typedef {import('../ports/splice.js').PortLike} PortLike */
 
 export class Security {
   #tls

@@ -1,0 +1,119 @@
+// The options of `npx tabmq` and its commands.
+import { parseArgs } from 'node:util'
+import { PORT_MAX } from '../../base/index.js'
+import { watchNpx } from './npx.js'
+import { PORT_NAMES } from '../ports/queues/queue-ports.js'
+
+/** The options of the commands that wait for pages. */
+export const FOR_PAGES = /** @type {const} */ ({
+  host: { type: 'string' },
+  'page-port': { type: 'string' },
+  origin: { type: 'string', multiple: true },
+  help: { type: 'boolean', short: 'h' },
+})
+
+/** The options of the commands that have the ports of a queue server. */
+export const FOR_QUEUES = /** @type {const} */ ({
+  'amqp-port': { type: 'string' },
+  'management-port': { type: 'string' },
+  'stomp-port': { type: 'string' },
+  'stomp-ws-port': { type: 'string' },
+  'openwire-port': { type: 'string' },
+})
+
+/** Ends with a sentence about what is wrong. @param {string} sentence @param {number} code @returns {never} */
+export function refuse(sentence, code) {
+  console.error(`tabmq: ${sentence}`)
+  process.exit(code)
+}
+
+/** The time that a command gets to close its connections, in ms. */
+const CLOSE_WAIT_MS = 5000
+
+/**
+ * Ends the process with Ctrl-C, and when npx has been asked to end.
+ * @param {() => Promise<unknown> | undefined} [close] runs first
+ */
+export function endWhenAsked(close) {
+  let isEnding = false
+  async function end() {
+    // npx passes on the Ctrl-C that this process has got from the terminal, too.
+    if (isEnding) return
+    isEnding = true
+    setTimeout(() => process.exit(), CLOSE_WAIT_MS)
+    await close?.()?.catch(() => {})
+    process.exit()
+  }
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, end)
+  watchNpx(end)
+}
+
+/** An option that must be a number; functions of the package check the rest. @param {string} text */
+export const number = (text) => (/^\d+$/.test(text) ? Number(text) : NaN)
+
+/** @param {string} text @param {string} option @param {string} help the command that prints the options */
+export function portOf(text, option, help) {
+  const port = number(text)
+  if (port <= PORT_MAX) return port
+  return refuse(`--${option}: must be a whole number from 0 to ${PORT_MAX}. See ${help} --help`, 2)
+}
+
+/**
+ * The ports of FOR_QUEUES that were given.
+ * @param {Record<string, unknown>} values @param {string} help as in `portOf`
+ */
+export function queuePortsOf(values, help) {
+  /** @type {import('../ports/queues/queue-ports.js').PortNumbers} */ const ports = {}
+  for (const name of PORT_NAMES) {
+    const option = flagOf(`${name}Port`).slice(2)
+    if (option in values) ports[`${name}Port`] = portOf(String(values[option]), option, help)
+  }
+  return ports
+}
+
+/** The flag for an option of the package: `--amqp-port` for `amqpPort`. */
+export const flagOf = (option = 'port') => `--${option.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`)}`
+
+/** Prints where the queue server is. @param {import('../ports/queues/queue-ports.js').QueuePorts['urls']} urls */
+export function printQueueUrls({ amqpUrl, stompUrl, stompWsUrl, openwireUrl, managementUrl }) {
+  if (amqpUrl) console.log(`the queue server is at ${amqpUrl}`)
+  if (stompUrl) console.log(`STOMP is at ${stompUrl}`)
+  if (stompWsUrl) console.log(`STOMP over WebSocket is at ${stompWsUrl}`)
+  if (openwireUrl) console.log(`OpenWire is at ${openwireUrl}`)
+  if (managementUrl) console.log(`the management API is at ${managementUrl}`)
+}
+
+/** What to try with the queue server's ports, as whole lines. @param {import('../ports/queues/queue-ports.js').QueuePorts['urls']} urls */
+export function queueHint({ amqpUrl, stompUrl, openwireUrl, managementUrl }) {
+  const amqp = `Try it with amqp-tools, in another terminal:
+    amqp-declare-queue -u ${amqpUrl} -d -q greetings.queue
+    amqp-publish -u ${amqpUrl} -p -r greetings.queue -b hello
+    amqp-get -u ${amqpUrl} -q greetings.queue
+`
+  const management = `List the queues with curl:\n    curl -u guest:guest ${managementUrl}/api/queues\n`
+  const { hostname, port } = new URL(stompUrl ?? 'stomp://none')
+  const stomp = `Try it with stomp.py (pip install stomp.py), in another terminal:
+    stomp -H ${hostname} -P ${port}
+    > subscribe /queue/greetings
+    > send /queue/greetings hello
+`
+  const jms = `Try it in Java, with activemq-client:\n    new ActiveMQConnectionFactory("${openwireUrl}").createConnection()\n`
+  return [amqpUrl && amqp, stompUrl && stomp, openwireUrl && jms, managementUrl && management].filter(Boolean).join('')
+}
+
+/**
+ * Reads the options. An unknown one ends the process.
+ * @template {NonNullable<import('node:util').ParseArgsConfig['options']>} Options
+ * @param {Options} options @param {string} help the command that prints them
+ * @param {string[]} [args]
+ */
+export function read(options, help, args) {
+  try {
+    return parseArgs({ options, ...(args && { args }) }).values
+  } catch (error) {
+    // It may be a password.
+    if (error.code === 'ERR_PARSE_ARGS_UNEXPECTED_POSITIONAL' && /--[\w-]*(user|config)\b/.test(process.argv.join(' ')))
+      refuse(`An argument has no flag before it. See ${help} --help`, 2)
+    refuse(`${error.message.split(/\.\s/)[0]}. See ${help} --help`, 2)
+  }
+}

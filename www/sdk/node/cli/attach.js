@@ -1,0 +1,217 @@
+// `npx tabmq attach`: Kafka clients outside the browser reach a cluster that runs in a page. This process has the TCP
+// ports, and a page has the brokers. It says which ports to open (cluster/attach.js), and gets the bytes of their
+// connections. So this process knows nothing of Kafka but the lengths of frames.
+//
+// The ports for queues are open from the start, and lead to the queue server of whichever page is attached.
+import { addressOf } from '../../base/index.js'
+import { Tunnel, VERSION, queuesOver } from '../../net/index.js'
+import {
+  FOR_PAGES,
+  FOR_QUEUES,
+  endWhenAsked,
+  flagOf,
+  portOf,
+  printQueueUrls,
+  queueHint,
+  queuePortsOf,
+  read,
+  refuse,
+} from './arguments.js'
+import { Entrance, whyClosed } from '../ports/page/entrance.js'
+import { frames } from './frames.js'
+import { Gate } from '../ports/kafka/gate.js'
+import { isLoopback } from '../ports/hosts.js'
+import { openQueuePorts } from '../ports/queues/queue-ports.js'
+
+const HELP = `Lets Kafka, RabbitMQ and ActiveMQ clients on this machine reach a cluster that runs in a page.
+
+    npx tabmq attach [options]
+
+    --port P           the port of the first broker; the others get the next ones (default 9092; 0: free ports)
+    --amqp-port P      a port for RabbitMQ's clients, such as 5672
+    --management-port P
+                       a port for RabbitMQ's management API, such as 15672; only this machine reaches it
+    --stomp-port P     a port for STOMP, such as 61613
+    --stomp-ws-port P  a port for STOMP over WebSocket, such as 61614
+    --openwire-port P  a port for ActiveMQ's JMS client, such as 61616
+    --host ADDRESS     the address to listen on (default 127.0.0.1, which only this machine reaches)
+    --origin URL       a site whose pages may join or use STOMP, such as https://example.com; can be repeated. Pages that
+                       come from this machine (http://localhost:5173) always may
+    --page-port P      the port for the page (default: a free one)
+    --help             prints this
+`
+
+const OPTIONS = /** @type {const} */ ({
+  port: { type: 'string' },
+  ...FOR_QUEUES,
+  ...FOR_PAGES,
+})
+
+/** The most connections of clients at the same time. Each may have a quarter of a megabyte waiting. */
+const CONNECTIONS_MAX = 1000
+/** The most brokers of one page: those of a cluster, and as many that were replaced. */
+const GATES_MAX = 18
+
+/**
+ * The ports for queues. `urls`: null without such ports; `server`: null while no page offers its queues.
+ * @typedef {{ urls: import('../ports/queues/queue-ports.js').QueuePorts['urls'] | null,
+ *   server: import('../../net/queue-tunnel.js').QueueServer | null }} Queues
+ */
+
+/** @param {string[]} args */
+export async function run(args) {
+  const values = read(OPTIONS, 'npx tabmq attach', args)
+  if (values.help) return void process.stdout.write(HELP)
+  const { host = '127.0.0.1', origin: origins = [] } = values
+  const port = portOf(values.port ?? '9092', 'port', 'npx tabmq attach')
+  const pagePort = portOf(values['page-port'] ?? '0', 'page-port', 'npx tabmq attach')
+  const queuePorts = queuePortsOf(values, 'npx tabmq attach')
+  endWhenAsked()
+  /** @type {Queues} */ const queues = { urls: null, server: null }
+  /** The page that is attached. @type {import('ws').WebSocket | null} */
+  let attached = null
+  const entrance = new Entrance({
+    command: 'attach',
+    host,
+    origins,
+    onRefused: (sentence) => console.error(`tabmq: a page was refused: ${sentence}`),
+    onPage(socket) {
+      // One page has the address, and another one can't use it.
+      entrance.renew()
+      attached = socket
+      serve(socket, host, port, queues)
+      socket.on('close', (code, reason) => {
+        if (attached !== socket) return
+        attached = null
+        console.log(`the page is gone: ${whyClosed(code, String(reason))}. Its clients are disconnected.`)
+        invite(entrance.url)
+      })
+    },
+  })
+  try {
+    // Finds out now whether the port is free, although it opens with the page.
+    const probe = new Gate(host, () => refuse('no page yet', 1))
+    await probe.open(port)
+    probe.shut()
+    if (Object.values(queuePorts).some((given) => given !== undefined))
+      queues.urls = (await openQueuePorts(whileAttached(queues), { host, origins, ...queuePorts })).urls
+    await entrance.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
+  } catch (error) {
+    refuse(`${error.message} (${flagOf(error.option)})`, 1)
+  }
+  if (!isLoopback(host))
+    console.error(
+      `tabmq: warning: with --host ${host}, whoever reaches this machine can read and change the cluster in the page`,
+    )
+  invite(entrance.url)
+}
+
+/** @param {Queues} queues @returns {import('../../net/queue-tunnel.js').QueueServer} */
+function whileAttached(queues) {
+  function server() {
+    if (!queues.server) throw new Error('No page with a queue server is attached.')
+    return queues.server
+  }
+  return { connect: (...client) => server().connect(...client), request: (request) => server().request(request) }
+}
+
+/** @param {string} url */
+function invite(url) {
+  console.log(`
+waiting for a page. In the page with the cluster, choose "Connect Kafka clients" and enter this address:
+
+    ${url}
+
+In a program of your own: await cluster.attach('${url}')
+The address works once. Ctrl-C ends the command.`)
+}
+
+/**
+ * Opens the ports that the page wants, and passes their connections to it.
+ * @param {import('ws').WebSocket} socket @param {string} host @param {number} first the port of broker 1; 0 for free ports
+ * @param {Queues} queues
+ */
+function serve(socket, host, first, queues) {
+  /** By broker. @type {Map<number, Gate>} */ const gates = new Map()
+  let isFull = false
+  /** Set when the page offers its queues. @type {Queues['server']} */ let server = null
+  const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
+    if (message.type === 'open') open(message)
+    else if (message.type === 'shut') gates.get(message.broker)?.shut()
+    else if (message.type === 'queues') offered(message.call)
+    else if (message.type === 'ready') ready()
+  })
+
+  /** Throws if no further connection may be opened. */
+  function admit() {
+    const wasFull = isFull
+    isFull = tunnel.size >= CONNECTIONS_MAX
+    if (isFull && !wasFull) console.error(`tabmq: clients are refused: ${CONNECTIONS_MAX} connections are open`)
+    if (isFull) throw new Error('too many connections')
+  }
+
+  /** The page's queue server runs. @param {number} call */
+  function offered(call) {
+    const { connect, request } = queuesOver(tunnel)
+    queues.server = server = {
+      connect(...client) {
+        admit()
+        return connect(...client)
+      },
+      request,
+    }
+    tunnel.say({ type: 'opened', call })
+  }
+
+  /** @param {{ call: number, broker: number, port: number, patience: number }} message */
+  async function open({ call, broker, port, patience }) {
+    try {
+      const gate = gates.get(broker) ?? newGate(broker)
+      if (gate.isOpen) throw new Error(`the port of broker ${broker} is open already`)
+      await gate.open(port, patience)
+      tunnel.say({ type: 'opened', call, port: gate.port })
+    } catch (error) {
+      tunnel.say({ type: 'refused', call, error: { code: error.code, message: error.cause?.message ?? error.message } })
+    }
+  }
+
+  /** @param {number} broker */
+  function newGate(broker) {
+    // Brokers that were removed leave closed ports behind.
+    if (gates.size >= GATES_MAX) for (const [id, { isOpen }] of gates) if (!isOpen) gates.delete(id)
+    if (gates.size >= GATES_MAX) throw new Error(`a page can have ${GATES_MAX} ports at most`)
+    const gate = new Gate(
+      host,
+      (client, reached) => {
+        admit()
+        const { id, line } = tunnel.open()
+        tunnel.say({ type: 'connect', id, broker, client, reached })
+        return line
+      },
+      frames,
+    )
+    gates.set(broker, gate)
+    return gate
+  }
+
+  function ready() {
+    console.log('\na page has joined')
+    const addresses = [...gates].map(([broker, { port }]) => ({ broker, address: addressOf(host, port) }))
+    for (const { broker, address } of addresses) console.log(`broker ${broker} is at ${address}`)
+    if (queues.urls && server) printQueueUrls(queues.urls)
+    else if (queues.urls)
+      console.error("tabmq: the queues' clients are refused: this page has an older tabmq, without queues. Update it")
+    console.log(`ready
+
+${queues.urls && server ? queueHint(queues.urls) : ''}Try it with kcat, in another terminal:
+    echo hello | kcat -b ${addresses[0]?.address} -P -t greetings
+    kcat -b ${addresses[0]?.address} -C -t greetings -e`)
+  }
+
+  socket.on('close', () => {
+    if (queues.server === server) queues.server = null
+    tunnel.ended()
+    for (const gate of gates.values()) gate.shut()
+  })
+  tunnel.say({ type: 'hello', version: VERSION, host, port: first, ...(queues.urls && { queues: queues.urls }) })
+}

@@ -1,0 +1,25 @@
+// The health check of the control port.
+import { Refusal } from './port.js'
+
+/** @typedef {Pick<import('../../../amqp.js').Queues, 'state' | 'reason'>} QueueState */
+
+/** A sentence for each problem. @param {import('../../../index.js').Cluster} cluster @param {QueueState} [queues] */
+export function problemsOf(cluster, queues) {
+  const problems = cluster.brokers().flatMap(({ id, state, reason, storageProblem }) => {
+    if (storageProblem) return `broker ${id}: ${storageProblem}`
+    return state === 'running' ? [] : described(`broker ${id}`, state, reason)
+  })
+  if (queues && queues.state !== 'running') problems.push(described('the queue server', queues.state, queues.reason))
+  return problems
+}
+
+/** @param {string[]} problems */
+export function checkHealth(problems) {
+  if (problems.length > 0) throw new Refusal(503, problems.join('\n'))
+  return { status: 'ok' }
+}
+
+/** @param {string} subject @param {string} state @param {string} [reason] */
+function described(subject, state, reason) {
+  return `${subject} is ${state === 'crashed' || state === 'failed' ? 'down' : state}${reason ? `: ${reason}` : ''}`
+}

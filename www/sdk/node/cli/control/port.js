@@ -1,0 +1,115 @@
+// The HTTP port through which tests in any language control the cluster. It is on loopback, a request must name this
+// machine as its host, and it must not come from a page: any site can make a browser send requests here.
+import { createHash, timingSafeEqual } from 'node:crypto'
+import { bind } from '../../ports/bind.js'
+import { isLocalName, nameIn } from '../../ports/hosts.js'
+import { jsonText } from '../../config/json-text.js'
+import { Security, checkSecurity } from '../../security/index.js'
+
+const HOST = '127.0.0.1'
+const JSON_BYTES_MAX = 1 << 16
+const SNAPSHOT_BYTES_MAX = 2 ** 31 - 1
+const CONNECTIONS_MAX = 1000
+
+/**
+ * @typedef {Object} Call
+ * @property {number[]} ids the numbers in the path
+ * @property {() => Promise<Uint8Array>} file
+ * @property {<T>() => Promise<T>} json an empty body is an empty object
+ * @typedef {Record<string, (call: Call) => unknown>} Routes by method and path, as in `POST /brokers/ID/kill`
+ */
+
+/** An answer other than 200. */
+export class Refusal extends Error {
+  /** @param {number} status @param {string} message */
+  constructor(status, message) {
+    super(message)
+    this.status = status
+  }
+}
+
+/** The status for the errors of the package that the request has caused. @type {Record<string, number>} */
+const STATUS = { TabmqOptionError: 400, TabmqFileError: 400, TabmqSnapshotError: 400 }
+
+/**
+ * Resolves with the port's URL.
+ * @param {Routes} routes @param {{ port: number } & Parameters<typeof checkSecurity>[0]} options
+ */
+export async function openControlPort(routes, { port, users, tls }) {
+  const security = new Security(checkSecurity({ tls }))
+  const logins = users && Object.entries(users).map(([name, password]) => digest(`${name}:${password}`))
+  const server = security.createHttpServer({ headersTimeout: 10000 }, async (request, response) => {
+    const [status, result] = await answer(routes, request, logins).then(
+      (result) => [200, result ?? {}],
+      (error) => [error.status ?? STATUS[error.name] ?? 500, { error: error.message }],
+    )
+    const isFile = result instanceof Uint8Array
+    const body = isFile ? result : `${JSON.stringify(result)}\n`
+    response.writeHead(status, {
+      'content-type': isFile ? 'application/zip' : 'application/json',
+      'content-length': Buffer.byteLength(body),
+      'cache-control': 'no-store',
+      'x-content-type-options': 'nosniff',
+      ...(status === 401 && { 'www-authenticate': 'Basic realm="tabmq"' }),
+    })
+    response.end(body)
+  })
+  server.maxConnections = CONNECTIONS_MAX
+  return `${security.scheme('http')}://${HOST}:${await bind(server, HOST, port)}`
+}
+
+/** @param {string | Uint8Array} login */
+const digest = (login) => createHash('sha256').update(login).digest()
+
+/** @param {Routes} routes @param {import('node:http').IncomingMessage} request @param {Buffer[]} [logins] */
+async function answer(routes, request, logins) {
+  const { host = '', origin, authorization = '', 'sec-fetch-site': site = 'none' } = request.headers
+  if (!isLocalName(nameIn(host))) throw new Refusal(403, 'This host name is not admitted. Use 127.0.0.1 or localhost.')
+  if (origin !== undefined || site !== 'none') throw new Refusal(403, "Web pages can't use this port.")
+  const login = digest(Buffer.from(/^basic +(\S+)$/i.exec(authorization)?.[1] ?? '', 'base64'))
+  if (logins && !logins.some((known) => timingSafeEqual(known, login)))
+    throw new Refusal(401, 'Log in as one of the users of --user, with basic authentication.')
+  const [path] = (request.url ?? '').split('?')
+  const pattern = path.replace(/\/\d{1,9}(?=\/|$)/g, '/ID')
+  const names = Object.keys(routes)
+  const name = `${request.method} ${pattern}`
+  if (!names.includes(name) || path.includes('/ID')) {
+    const others = names.filter((other) => other.endsWith(` ${pattern}`) && other !== name)
+    throw others.length > 0
+      ? new Refusal(405, `Use ${others.join(' or ')}.`)
+      : new Refusal(404, `There are: ${names.join(', ')}.`)
+  }
+  return routes[name]({
+    ids: (path.match(/\d+/g) ?? []).map(Number),
+    file: () => bodyOf(request, SNAPSHOT_BYTES_MAX),
+    json: async () => objectIn(await bodyOf(request, JSON_BYTES_MAX)),
+  })
+}
+
+/** @param {Uint8Array} bytes */
+function objectIn(bytes) {
+  let value
+  try {
+    value = JSON.parse(jsonText(bytes) || '{}')
+  } catch (error) {
+    throw new Refusal(400, `The body is not JSON: ${error.message}`)
+  }
+  if (value === null || typeof value !== 'object' || Array.isArray(value))
+    throw new Refusal(400, 'The body must be a JSON object.')
+  return value
+}
+
+/**
+ * The rest of a body that is too large is read and dropped, so that the client gets the answer.
+ * @param {import('node:http').IncomingMessage} request @param {number} bytesMax
+ */
+async function bodyOf(request, bytesMax) {
+  /** @type {Buffer[]} */ const chunks = []
+  let length = 0
+  for await (const chunk of request) {
+    length += chunk.length
+    if (length <= bytesMax) chunks.push(chunk)
+  }
+  if (length > bytesMax) throw new Refusal(413, `The body has more than ${bytesMax} bytes.`)
+  return Buffer.concat(chunks)
+}

@@ -1,0 +1,68 @@
+// What the control port does with the cluster (docs/CLI.md).
+import { Refusal } from './port.js'
+import { checkHealth, problemsOf } from './health.js'
+
+/**
+ * @param {import('../../../index.js').Cluster} cluster
+ * @param {{ addresses: string[], urls: object, snapshot: Uint8Array | null, queues?: import('./health.js').QueueState }} start
+ *   snapshot: that of `--load`
+ * @returns {import('./port.js').Routes}
+ */
+export function controlRoutes(cluster, { addresses, urls, snapshot, queues }) {
+  /** @type {Promise<unknown>} */ let last = Promise.resolve()
+  /** A reset within a restore would undo half of it. @template T @param {() => Promise<T>} work */
+  function inTurn(work) {
+    const turn = last.then(work)
+    last = turn.catch(() => {})
+    return turn
+  }
+  /** @param {number} id */
+  function known(id) {
+    if (!cluster.brokers().some((broker) => broker.id === id)) throw new Refusal(404, `There is no broker ${id}.`)
+    return id
+  }
+  const states = () => cluster.brokers().map(({ id, state }) => ({ id, state }))
+
+  async function reset() {
+    cluster.clearFaults()
+    const ids = states().map(({ id }) => id)
+    // A broker that starts needs the quorum.
+    for (const from of ids) for (const to of ids) if (from !== to) cluster.setLink(from, to)
+    await Promise.allSettled(ids.map((id) => cluster.resume(id)))
+    const down = states().filter(({ state }) => state === 'crashed' || state === 'stopped')
+    await Promise.all(down.map(({ id }) => cluster.start(id)))
+    await cluster.reset()
+    if (snapshot) await cluster.restore(snapshot)
+  }
+
+  function snapshotNow() {
+    // It would wait for its timeout, and a reset behind it.
+    if (!states().some(({ state }) => state === 'running')) throw new Refusal(409, 'No broker is running.')
+    return cluster.snapshot()
+  }
+
+  return {
+    'GET /ready': () => ({
+      bootstrapServers: addresses.join(','),
+      brokers: states(),
+      problems: problemsOf(cluster, queues),
+      ...urls,
+    }),
+    'GET /health': () => checkHealth(problemsOf(cluster, queues)),
+    'POST /reset': () => inTurn(reset),
+    'GET /snapshot': () => inTurn(snapshotNow),
+    'POST /restore': ({ file }) => file().then((bytes) => inTurn(() => cluster.restore(bytes))),
+    'POST /brokers/ID/kill': ({ ids }) => cluster.kill(known(ids[0])),
+    'POST /brokers/ID/stop': ({ ids }) => cluster.stop(known(ids[0])),
+    'POST /brokers/ID/start': ({ ids }) => cluster.start(known(ids[0])),
+    'POST /brokers/ID/pause': ({ ids }) => cluster.pause(known(ids[0])),
+    'POST /brokers/ID/resume': ({ ids }) => cluster.resume(known(ids[0])),
+    'PUT /links/ID/ID': async ({ ids: [from, to], json }) => {
+      if (from === to) throw new Refusal(400, 'A link is between two brokers.')
+      cluster.setLink(known(from), known(to), await json())
+    },
+    'GET /faults': () => cluster.pendingFaults(),
+    'POST /faults': async ({ json }) => cluster.injectFault(await json()),
+    'DELETE /faults': () => cluster.clearFaults(),
+  }
+}

@@ -1,0 +1,26 @@
+// The flags with which a command logs in to a Kafka cluster.
+import { mechanismOf } from '../../sasl/index.js'
+import { refuse } from './arguments.js'
+
+/**
+ * The option `sasl` for `--user` and `--mechanism`, or undefined without them. Wrong flags end the process.
+ * @param {string | undefined} user NAME:PASSWORD, or NAME with the password in the environment
+ * @param {string | undefined} mechanism
+ * @param {string} [prefix] of the flags: with `journal-`, they are `--journal-user` and TABMQ_JOURNAL_PASSWORD
+ */
+export function saslOf(user, mechanism, prefix = '') {
+  if (user === undefined)
+    return mechanism === undefined ? undefined : refuse(`--${prefix}mechanism: needs --${prefix}user`, 2)
+  const variable = `TABMQ_${prefix.replace('-', '_').toUpperCase()}PASSWORD`
+  const [username, ...parts] = user.split(':')
+  const password = parts.length > 0 ? parts.join(':') : process.env[variable]
+  if (!username || !password)
+    refuse(`--${prefix}user: must be NAME:PASSWORD, or NAME with the password in ${variable}`, 2)
+  const sasl = { mechanism: mechanism ?? 'scram-sha-256', username, password }
+  try {
+    mechanismOf(sasl)
+  } catch (error) {
+    refuse(error.message.replace('sasl.mechanism', `--${prefix}mechanism`).replace('sasl.', `--${prefix}user: the `), 2)
+  }
+  return /** @type {import('../../index.js').SaslOptions} */ (sasl)
+}

@@ -1,0 +1,231 @@
+// `npx tabmq pipe`: pages reach a Kafka cluster. For each connection that a client in a page wants (remote/pipe.js),
+// this process opens a TCP connection, and passes the bytes on.
+import { connectKafka } from '../../index.js'
+import { PORT_MAX, addressOf, placeAt } from '../../base/index.js'
+import { AHEAD_BYTES, Tunnel, VERSION } from '../../net/index.js'
+import { loggingIn, mechanismOf } from '../../sasl/index.js'
+import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
+import { watchBrokerNames } from './broker-names.js'
+import { Entrance } from '../ports/page/entrance.js'
+import { isLoopback } from '../ports/hosts.js'
+import { saslOf } from './login-flags.js'
+import { site } from '../ports/page/site.js'
+import { portOver, socketTo } from '../ports/tcp.js'
+
+const HELP = `Lets pages reach a Kafka cluster.
+
+    npx tabmq pipe --to HOST:PORT[,HOST:PORT] [options]
+
+    --to ADDRESSES     brokers of the cluster; one is enough, because it names the others
+    --tls              connects to the brokers with TLS
+    --user NAME[:PASSWORD]
+                       logs in for the pages, which then need no password. Without PASSWORD, it is read from the
+                       environment variable TABMQ_PASSWORD
+    --mechanism NAME   of that login: plain, scram-sha-256 (default) or scram-sha-512
+    --ui               serves a page on the cluster: its topics, records, groups and brokers
+    --host ADDRESS     the address at which pages find this command (default 127.0.0.1, which only this machine reaches)
+    --page-port P      the port for that (default: a free one)
+    --origin URL       a site whose pages may connect, such as https://example.com; can be repeated. Pages that come from
+                       this machine (http://localhost:5173) always may
+    --help             prints this
+`
+
+const OPTIONS = /** @type {const} */ ({
+  to: { type: 'string' },
+  tls: { type: 'boolean' },
+  user: { type: 'string' },
+  mechanism: { type: 'string' },
+  ui: { type: 'boolean' },
+  ...FOR_PAGES,
+})
+
+/**
+ * The most connections of all pages at the same time. Each may have a quarter of a megabyte waiting in each direction.
+ */
+const CONNECTIONS_MAX = 1000
+/** The time between two questions about the cluster's brokers, in ms, however many unknown addresses pages want. */
+const ANSWER_MS = 1000
+
+/** @param {string[]} args */
+export async function run(args) {
+  const values = read(OPTIONS, 'npx tabmq pipe', args)
+  if (values.help) return void process.stdout.write(HELP)
+  const { to = '', tls = false, host = '127.0.0.1', origin: origins = [] } = values
+  const servers = to.split(',').map((server) => server.trim())
+  if (!servers.every(placeAt))
+    refuse('--to: must be the address of a broker, such as localhost:9092. See npx tabmq pipe --help', 2)
+  const pagePort = portOf(values['page-port'] ?? '0', 'page-port', 'npx tabmq pipe')
+  const sasl = saslOf(values.user, values.mechanism)
+  endWhenAsked()
+  const reach = new Reach(servers)
+  await reach.open(tls, sasl).catch((error) => {
+    if (!error.mechanisms) refuse(`${error.message} (${isLoginRefusal(error) ? '--user' : '--to'})`, 1)
+    const wants = `the cluster wants a login (${error.mechanisms.join(', ')})`
+    if (values.ui) refuse(`--ui: ${wants}. Add --user`, 1)
+    console.error(`tabmq: warning: ${wants}. Without --user, each page must pass sasl to connectKafka`)
+  })
+  const pipes = new Pipes(reach, { servers, tls }, sasl && mechanismOf(sasl))
+  const entrance = new Entrance({
+    command: 'pipe',
+    host,
+    origins,
+    onRefused: (sentence) => console.error(`tabmq: a page was refused: ${sentence}`),
+    onPage: (socket) => pipes.serve(socket),
+    ...(values.ui && { answer: site }),
+  })
+  await entrance.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
+  if (!isLoopback(host))
+    console.error(
+      `tabmq: warning: with --host ${host}, whoever gets the address below can read and change the Kafka cluster`,
+    )
+  if (values.ui) console.log(`the page is at ${entrance.pageUrl('pipe')}`)
+  if (reach.canAsk) console.log(`the cluster has these brokers: ${reach.named.join(', ')}`)
+  console.log(`ready. Pages reach it with this address:
+
+    ${entrance.url}
+
+In a page: const kafka = await connectKafka({ url: '${entrance.url}' })
+Ctrl-C ends the command.`)
+}
+
+/** By name, because this bundle has its own copy of the class. @param {Error} error */
+const isLoginRefusal = (error) => error.name === 'KafkaJSSASLAuthenticationError'
+
+/** Which addresses pages may reach: those of --to, and those of the brokers that the cluster names. */
+class Reach {
+  #servers
+  /** @type {import('../../index.js').Admin} */ #admin
+  /** @type {Promise<void> | null} */ #asking = null
+  /** The brokers as the cluster has named them last. @type {string[]} */ named = []
+
+  /** @param {string[]} servers */
+  constructor(servers) {
+    this.#servers = servers
+  }
+
+  /** False if the cluster wants a login that the command lacks. Then `named` comes from the responses to pages. */
+  get canAsk() {
+    return this.#admin !== undefined
+  }
+
+  /** @param {boolean} tls @param {import('../../index.js').SaslOptions | undefined} sasl */
+  async open(tls, sasl) {
+    this.#admin = (await connectKafka({ clientId: 'tabmq-pipe', brokers: this.#servers, ssl: tls, sasl })).admin()
+    await this.#ask()
+  }
+
+  async #ask() {
+    const { brokers } = await this.#admin.describeCluster()
+    this.named = brokers.map(({ host, port }) => addressOf(host, port))
+  }
+
+  /** Asks the cluster if the address is unknown: it may be that of a new broker. @param {string} address */
+  async has(address) {
+    const isKnown = () => this.#servers.includes(address) || this.named.includes(address)
+    if (isKnown() || !this.canAsk) return isKnown()
+    this.#asking ??= this.#ask().finally(() => setTimeout(() => (this.#asking = null), ANSWER_MS))
+    await this.#asking
+    return isKnown()
+  }
+}
+
+/** The connections of all pages. */
+class Pipes {
+  #reach
+  #cluster
+  #mechanism
+  #count = 0
+  /** Addresses that can't be reached, and were reported. @type {Set<string>} */ #troubles = new Set()
+
+  /**
+   * @param {Reach} reach @param {{ servers: string[], tls: boolean }} cluster
+   * @param {import('../../sasl/mechanisms.js').Mechanism | undefined} mechanism of the command's login
+   */
+  constructor(reach, cluster, mechanism) {
+    this.#mechanism = mechanism
+    this.#reach = reach
+    this.#cluster = cluster
+  }
+
+  /** @param {import('ws').WebSocket} socket of a page */
+  serve(socket) {
+    let last = 0
+    const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
+      const { type, id, host, port, hasLogin } = message
+      const isPlace = typeof host === 'string' && Number.isInteger(port) && port > 0 && port <= PORT_MAX
+      const isRight = type === 'connect' && Number.isInteger(id) && id > last && isPlace
+      if (!isRight) throw new Error(type)
+      last = id
+      const line = tunnel.line(id)
+      this.#connect(line, { host, port, hasLogin }, (reason, isLoginRefused) =>
+        tunnel.say({ type: 'told', id, reason, isLoginRefused }),
+      )
+    })
+    socket.on('close', () => tunnel.ended())
+    // The brokers of --to may be down by now.
+    tunnel.say({
+      type: 'hello',
+      version: VERSION,
+      brokers: [...new Set([...this.#cluster.servers, ...this.#reach.named])],
+    })
+  }
+
+  /**
+   * Connects a page's client to a broker.
+   * @param {import('../../net/tunnel.js').Line} line
+   * @param {{ host: string, port: number, hasLogin?: boolean }} wanted hasLogin: the page logs in by itself
+   * @param {(reason: string | null, isLoginRefused?: true) => void} tell the page, as in `Route`
+   */
+  async #connect(line, { host, port, hasLogin }, tell) {
+    const address = addressOf(host, port)
+    let isClosed = false
+    line.onmessage = ({ data }) => (isClosed ||= data === null)
+    this.#count++
+    try {
+      if (this.#count > CONNECTIONS_MAX) throw new Error(`npx tabmq pipe has ${CONNECTIONS_MAX} connections already`)
+      if (!(await this.#reach.has(address))) throw new Error('it is no broker of the cluster')
+    } catch (error) {
+      this.#count--
+      this.#report(address, error.message)
+      tell(error.message)
+      return line.close()
+    }
+    if (isClosed) return void this.#count--
+    const socket = socketTo(host, port, this.#cluster, (reason) => {
+      this.#report(address, reason)
+      tell(reason)
+    })
+    socket.on('close', () => this.#count--)
+    let broker = portOver(socket, { reports: true })
+    if (this.#mechanism && !hasLogin)
+      broker = loggingIn(broker, this.#mechanism, ({ message }) => {
+        this.#report(address, message)
+        tell(message, true)
+      })
+    const names = this.#reach.canAsk ? null : watchBrokerNames((addresses) => (this.#reach.named = addresses))
+    /** The page's bytes that the broker has not taken yet. */
+    let ahead = 0
+    broker.onmessage = ({ data }) => {
+      if (typeof data === 'number') ahead -= data
+      else if (data) names?.received(new Uint8Array(data))
+      line.postMessage(data)
+    }
+    line.onmessage = ({ data }) => {
+      if (data?.byteLength) {
+        ahead += data.byteLength
+        // Pages of tabmq never send so much before the broker has taken it.
+        if (ahead > AHEAD_BYTES) return void socket.destroy()
+        names?.sent(new Uint8Array(data))
+      }
+      broker.postMessage(data)
+    }
+    line.postMessage(AHEAD_BYTES)
+  }
+
+  /** @param {string} address @param {string | null} reason */
+  #report(address, reason) {
+    if (reason === null) return this.#troubles.delete(address)
+    if (!this.#troubles.has(address)) console.error(`tabmq: ${address} can't be reached: ${reason}`)
+    this.#troubles.add(address)
+  }
+}

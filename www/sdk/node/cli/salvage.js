@@ -1,0 +1,112 @@
+// `npx tabmq salvage`: writes what is readable in a data folder into a snapshot.
+import fs from 'node:fs'
+import { dirname, join, sep } from 'node:path'
+import { getSystemErrorMap, parseArgs } from 'node:util'
+import { JOURNAL_TOPIC } from '../../base/index.js'
+import { refuse } from './arguments.js'
+
+const HELP = `Writes everything that is readable in a data folder into a snapshot, and lists what is missing. The folder is not changed.
+
+    npx tabmq salvage DIR OUT.zip
+
+    DIR                the --data-dir of a cluster that does not run
+    OUT.zip            a new file outside DIR
+    --help             prints this
+
+The exit status is 0 if nothing is missing, and 3 if the snapshot was written but may lack something.
+`
+const INCOMPLETE = 3
+/** The system calls that write the snapshot. A failed read of the folder becomes a warning instead. */
+const WRITES = ['open', 'write', 'fsync', 'rename']
+
+/** @param {string[]} args */
+export async function run(args) {
+  const [dataDir, out] = pathsOf(args)
+  const report = await save(dataDir, out).catch((error) =>
+    refuse(WRITES.includes(error.syscall) ? `${out} can't be written: ${reasonOf(error)}` : error.message, 1),
+  )
+  console.log(`saved ${out} (topics: ${report.topics}, records: ${report.records}, groups: ${report.groups})`)
+  if (report.hasQueues) console.log('saved the durable queues and their persistent messages')
+  for (const { topic, partition, from, to } of report.missing) {
+    const offsets = to === null ? `from ${from} on` : `${from} to ${Number(to) - 1}`
+    console.log(`missing: topic ${topic}, partition ${partition}, offsets ${offsets}`)
+  }
+  for (const { text } of report.warnings) console.log(`warning: ${text}`)
+  console.log(report.complete ? 'Nothing is missing.' : 'The snapshot may be incomplete. Keep the data folder.')
+  // With fewer brokers, the topics would get fewer replicas.
+  const brokers = brokerCount(dataDir)
+  console.log(
+    `Load it into a new folder:\n    npx tabmq ${brokers > 1 ? `--brokers ${brokers} ` : ''}--data-dir NEW_DIR --load ${out}`,
+  )
+  process.exitCode = report.complete ? 0 : INCOMPLETE
+}
+
+/** Either a broker's folder or the catalog may be lost. @param {string} dataDir */
+function brokerCount(dataDir) {
+  const folders = fs.readdirSync(dataDir).filter((name) => /^broker-\d+$/.test(name)).length
+  try {
+    return JSON.parse(fs.readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).catalog.brokers.length || folders
+  } catch {
+    return folders
+  }
+}
+
+/** @param {string[]} args */
+function pathsOf(args) {
+  try {
+    const { values, positionals } = parseArgs({
+      args,
+      allowPositionals: true,
+      options: { help: { type: 'boolean', short: 'h' } },
+    })
+    if (values.help) {
+      process.stdout.write(HELP)
+      process.exit()
+    }
+    const [dataDir, out, more] = positionals
+    if (!dataDir || !out || more !== undefined) throw new Error('Name a data folder and a new .zip file')
+    checkFolder(dataDir, `The data folder ${dataDir}`)
+    checkFolder(dirname(out), `${out} can't be written: ${dirname(out)}`)
+    if (out.endsWith(sep)) throw new Error(`${out} names a folder, not a new .zip file`)
+    const [inside, folder] = [dirname(out), dataDir].map((path) => join(fs.realpathSync(path), sep))
+    if (inside.startsWith(folder)) throw new Error(`${out} is inside the data folder, which must stay unchanged`)
+    if (fs.existsSync(out)) throw new Error(`${out} exists already`)
+    return positionals
+  } catch (error) {
+    const why = error.code?.startsWith('ERR_PARSE_ARGS') ? error.message.split(/\.\s/)[0] : error.message
+    return refuse(`${why}. See npx tabmq salvage --help`, 2)
+  }
+}
+
+/** @param {string} path @param {string} subject of the error's sentence */
+function checkFolder(path, subject) {
+  try {
+    if (fs.statSync(path).isDirectory()) return
+  } catch (cause) {
+    const why = cause.code === 'ENOENT' ? 'does not exist' : `can't be opened: ${reasonOf(cause)}`
+    throw new Error(`${subject} ${why}`, { cause })
+  }
+  throw new Error(`${subject} is not a folder`)
+}
+
+/** Such as "permission denied". @param {NodeJS.ErrnoException} error */
+const reasonOf = (error) => getSystemErrorMap().get(Number(error.errno))?.[1] ?? error.message
+
+/** The file gets its name only when it is whole. @param {string} dataDir @param {string} out */
+async function save(dataDir, out) {
+  const { salvage } = await import('../../index.js')
+  const partial = `${out}.${process.pid}.partial`
+  const file = fs.openSync(partial, 'wx')
+  process.on('exit', () => fs.rmSync(partial, { force: true }))
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => refuse('Interrupted. Nothing was saved.', 1))
+  let hasQueues = false
+  const report = await salvage({
+    dataDir,
+    write: (bytes) => fs.writeFileSync(file, bytes),
+    onProgress: ({ topic }) => (hasQueues ||= topic === JOURNAL_TOPIC),
+  })
+  fs.fsyncSync(file)
+  fs.closeSync(file)
+  fs.renameSync(partial, out)
+  return { ...report, hasQueues }
+}

@@ -1,0 +1,86 @@
+// The flags of `npx tabmq` that name files, configs and users. A wrong one ends the process.
+import { readFileSync, statSync } from 'node:fs'
+import { refuse } from './arguments.js'
+import { configsIn } from '../config/config-file.js'
+import { configNamed } from '../config/configs.js'
+
+const SETTINGS_BYTES_MAX = 1_000_000
+
+/** @param {string} flag @param {string} path */
+export function contentsOf(flag, path, bytesMax = SETTINGS_BYTES_MAX) {
+  if (/-----BEGIN|\n/.test(path)) refuse(`${flag}: needs the path of a file, not its contents`, 2)
+  try {
+    const stats = statSync(path)
+    if (stats.isCharacterDevice()) throw new Error(`${path} is no file`)
+    if (stats.size > bytesMax) throw new Error(`${path} has more than ${bytesMax} bytes`)
+    return readFileSync(path)
+  } catch (error) {
+    refuse(`${flag}: ${error.message}`, 2)
+  }
+}
+
+/**
+ * The configs of `--config-file`, and over them those of `--unset-config` and `--config`.
+ * @param {{ 'config-file'?: string[], config?: string[], 'unset-config'?: string[] }} flags
+ */
+export function configOf({ 'config-file': paths = [], config: pairs = [], 'unset-config': unset = [] }) {
+  const given = pairs.map((pair) => {
+    // What follows the name may be a secret.
+    const shown = pair.replace(/[^\w.-].*/s, '…')
+    return /^([\w.-]+)=(.*)$/s.exec(pair)?.slice(1) ?? refuse(`--config needs NAME=VALUE, not '${shown}'`, 2)
+  })
+  const read = paths.flatMap((path) => {
+    try {
+      return configsIn(contentsOf('--config-file', path), process.env)
+    } catch (error) {
+      return refuse(`--config-file: ${path}: ${error.message}`, 2)
+    }
+  })
+  if (unset.some((name) => !/^[\w.-]+$/.test(name))) refuse('--unset-config needs one NAME, without a value', 2)
+  const overrides = [...unset.map((name) => [name, null]), ...given]
+  const overridden = overrides.map(([name]) => configNamed(String(name)))
+  const inFiles = read.filter(([name]) => !overridden.includes(configNamed(name)))
+  return {
+    configs: Object.fromEntries([...inFiles, ...overrides]),
+    namesInFiles: paths.length > 0 ? inFiles.map(([name]) => configNamed(name)) : undefined,
+  }
+}
+
+/**
+ * Names the settings that a data folder has kept from an earlier start.
+ * @param {import('../../index.js').Cluster} cluster @param {object} configs of this start @param {string} [profile]
+ */
+export function warnOfKeptSettings({ settings }, configs, profile) {
+  const given = Object.keys(configs).map(configNamed)
+  const kept = Object.entries(settings?.config ?? {}).filter(([name]) => !given.includes(name))
+  if (kept.length > 0)
+    console.warn(
+      `tabmq: the data folder keeps these configs from an earlier start: ${kept.map((pair) => pair.join('=')).join(', ')}. To remove one, use --unset-config NAME`,
+    )
+  if (!profile && settings?.profile === 'lab')
+    console.warn(
+      'tabmq: the data folder keeps the profile lab from an earlier start. To change it, use --profile kafka',
+    )
+}
+
+/** Kafka, too, would start and then fail its clients. @param {import('../../index.js').Cluster} cluster */
+export function warnOfFewBrokers(cluster) {
+  const factors = Object.entries(cluster.settings?.config ?? {}).filter(
+    ([name, value]) => name.endsWith('.replication.factor') && Number(value) > cluster.brokers().length,
+  )
+  if (factors.length === 0) return
+  const [names, most] = [factors.map(([name]) => name), Math.max(...factors.map(([, value]) => Number(value)))]
+  console.warn(
+    `tabmq: clients will fail, because there are too few brokers for ${names.join(', ')}. Use --brokers ${most}`,
+  )
+}
+
+/** The options `users` and `tls`. @param {{ user?: string[], 'tls-cert'?: string, 'tls-key'?: string }} flags */
+export function securityOf({ user, 'tls-cert': cert, 'tls-key': key }) {
+  if ((cert === undefined) !== (key === undefined)) refuse('--tls-cert and --tls-key: give both, or neither', 2)
+  const pairs = user?.map((pair) => /^([^:]+):(.+)$/s.exec(pair)?.slice(1) ?? refuse('--user needs NAME:PASSWORD', 2))
+  const users = pairs && Object.fromEntries(pairs)
+  if (pairs && Object.keys(users).length < pairs.length) refuse('--user: a name is given twice', 2)
+  if (cert === undefined || key === undefined) return { users }
+  return { users, tls: { cert: contentsOf('--tls-cert', cert), key: contentsOf('--tls-key', key) } }
+}

@@ -1,0 +1,45 @@
+// Which names mean this machine. A site can let its own name point here (DNS rebinding), so servers check the Host header.
+import { isIP } from 'node:net'
+import { hostname } from 'node:os'
+import { inUrl } from '../../base/index.js'
+
+/** Addresses that only this machine can reach. */
+export const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
+/** With these, a server listens on all addresses of the machine. */
+export const EVERYWHERE = ['0.0.0.0', '::']
+
+/** @param {string} host to listen on */
+export const isLoopback = (host) => LOOPBACK.includes(host) || host === '::1'
+
+/** True for a name that no site can have. @param {string} name from `nameIn` */
+export const isLocalName = (name) =>
+  LOOPBACK.includes(name) || name.endsWith('.localhost') || (isIP(name) !== 0 && name.startsWith('127.'))
+
+/** The host name in its usual form, without the port; '' if it is none. @param {string} host as in the header */
+export function nameIn(host) {
+  const isHost = /^[\w.:[\]-]+$/.test(host) && URL.canParse(`http://${host}`)
+  return isHost ? new URL(`http://${host}`).hostname.replace(/\.$/, '') : ''
+}
+
+/**
+ * True if a request with this Host header is meant for a server that listens on `own`.
+ * @param {string} header @param {string} own @param {string[]} origins the sites that were named
+ */
+export function admitsHost(header, own, origins) {
+  const name = nameIn(header)
+  const names = [inUrl(own), ...origins.map((origin) => (URL.canParse(origin) ? new URL(origin).host : ''))]
+  if (EVERYWHERE.includes(own)) {
+    // No site can make an IP address point elsewhere.
+    if (isIP(name.replace(/^\[|]$/g, ''))) return true
+    names.push(hostname(), `${hostname()}.local`)
+  }
+  return isLocalName(name) || (name !== '' && names.map(nameIn).includes(name))
+}
+
+/** A site's address as a browser writes it in the header Origin. @param {string} site */
+export const originOf = (site) =>
+  /^https?:/i.test(site) && URL.canParse(site) ? new URL(site).origin : site.replace(/\/$/, '')
+
+/** True for a page of this machine, or of a site that was named. @param {string} origin @param {string[]} origins */
+export const admitsOrigin = (origin, origins) =>
+  origins.includes(origin) || (URL.canParse(origin) && LOOPBACK.includes(new URL(origin).hostname))

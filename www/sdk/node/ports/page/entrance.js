@@ -1,0 +1,159 @@
+// The WebSocket through which pages join `npx tabmq`. A page needs the address, which ends with a secret token, and
+// must come from an origin that is allowed: any site can try to open a WebSocket to this machine.
+// The request must also name this machine as its host: a site can let its own name point here (DNS rebinding).
+import { randomBytes, timingSafeEqual } from 'node:crypto'
+import { once } from 'node:events'
+import { TabmqListenError, inUrl } from '../../../base/index.js'
+import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../../../net/index.js'
+import { EVERYWHERE, admitsHost, admitsOrigin, nameIn, originOf } from '../hosts.js'
+
+/** A page that has not answered for this time is gone, in ms. */
+const SILENCE_MS = 20000
+/** The time in which a page must agree that its connection closes, in ms. A frozen page does not. */
+const CLOSE_WAIT_MS = 1000
+/** The most pages that are connected at the same time. */
+const PAGES_MAX = 100
+/** The most TCP connections, also those that load the page's files or have not said what they want. */
+const SOCKETS_MAX = 1000
+
+export class Entrance {
+  #command
+  #host
+  #origins
+  #onPage
+  #onRefused
+  #answer
+  #token = ''
+  #pages = 0
+  /** @type {import('node:http').Server} */ #http
+  /** @type {import('ws').WebSocketServer} */ #server
+
+  /**
+   * @param {{ command: 'attach' | 'pipe' | 'ui', host: string, origins: string[], onPage: (socket: import('ws').WebSocket) =>
+   *   void, onRefused: (sentence: string) => void, answer?: import('node:http').RequestListener }} parts origins:
+   *   sites that may join, besides those on this machine; onPage: gets the WebSocket of each page that may join; answer:
+   *   answers requests that are not for a WebSocket
+   */
+  constructor({
+    command,
+    host,
+    origins,
+    onPage,
+    onRefused,
+    answer = (_, response) => void response.writeHead(426).end(),
+  }) {
+    this.#command = command
+    this.#host = host
+    this.#origins = origins.map(originOf)
+    this.#onPage = onPage
+    this.#onRefused = onRefused
+    this.#answer = answer
+    this.renew()
+  }
+
+  /** Makes a new address. The old one is refused from now on. */
+  renew() {
+    this.#token = randomBytes(16).toString('hex')
+  }
+
+  /** @param {number} port 0 for a free one */
+  async open(port) {
+    // Here, so that a command without pages starts without them.
+    const [{ createServer }, { WebSocketServer }] = await Promise.all([import('node:http'), import('ws')])
+    const http = (this.#http = createServer((request, response) => {
+      const sentence = this.#objectionToHost(request.headers.host)
+      if (sentence === null) return this.#answer(request, response)
+      response.writeHead(403, { 'content-type': 'text/plain; charset=utf-8' }).end(`tabmq: ${sentence}\n`)
+    }))
+    http.maxConnections = SOCKETS_MAX
+    const options = {
+      server: http,
+      maxPayload: MESSAGE_BYTES_MAX,
+      closeTimeout: CLOSE_WAIT_MS,
+      // Without one of its own, a browser would end the connection before it gets the reason.
+      handleProtocols: (/** @type {Set<string>} */ offered) =>
+        offered.has(SUBPROTOCOL) ? SUBPROTOCOL : [...offered][0],
+    }
+    const server = new WebSocketServer(options)
+    this.#server = server
+    http.listen(port, this.#host)
+    await once(server, 'listening').catch((error) => {
+      throw new TabmqListenError(this.#host, port, error)
+    })
+    server.on('connection', (socket, request) => {
+      // `close` follows.
+      socket.on('error', () => {})
+      const sentence = this.#objectionToHost(request.headers.host) ?? this.#objection(request, socket.protocol)
+      if (sentence === null) return this.#admit(socket)
+      this.#onRefused(sentence)
+      socket.close(REFUSED, shortened(sentence))
+    })
+    server.on('error', () => {})
+  }
+
+  /** Disconnects all pages. */
+  close() {
+    for (const socket of this.#server.clients) socket.close(1001)
+    this.#http.close()
+    // Also those whose request is not complete, which would keep the process alive.
+    this.#http.closeAllConnections()
+  }
+
+  /** The address for a page. */
+  get url() {
+    const { port } = /** @type {import('node:net').AddressInfo} */ (this.#server.address())
+    const host = EVERYWHERE.includes(this.#host) ? '127.0.0.1' : inUrl(this.#host)
+    return `ws://${host}:${port}/${this.#command}/${this.#token}`
+  }
+
+  /** The address of the page that `answer` serves. @param {string} parameter that gets the token */
+  pageUrl(parameter) {
+    return `http://${new URL(this.url).host}/?${parameter}=${this.#token}`
+  }
+
+  /** Why a request with this Host header is refused; null if it is not. */
+  #objectionToHost(host = '') {
+    if (admitsHost(host, this.#host, this.#origins)) return null
+    return `this host name is not admitted: use the printed address, or start it with --host ${nameIn(host) || 'NAME'}`
+  }
+
+  /**
+   * Why a page may not join; null if it may.
+   * @param {import('node:http').IncomingMessage} request @param {string} protocol '' for a page that names no version
+   */
+  #objection({ headers: { host, origin }, url = '' }, protocol) {
+    // Programs that are no browsers have no origin, and a page that comes from here has this one.
+    if (origin !== undefined && origin !== `http://${host}` && !admitsOrigin(origin, this.#origins))
+      return this.#command === 'ui'
+        ? 'only a page that comes from this machine may join'
+        : `start it with --origin ${origin} to admit this page`
+    const [given, wanted] = [url, `/${this.#command}/${this.#token}`].map((path) => Buffer.from(path))
+    if (given.length !== wanted.length || !timingSafeEqual(given, wanted))
+      return 'this address has been used or is too old: enter the last one that was printed'
+    if (protocol && protocol !== SUBPROTOCOL) return COMMAND_IS_OLDER
+    return this.#pages >= PAGES_MAX ? `${PAGES_MAX} pages are connected already` : null
+  }
+
+  /** @param {import('ws').WebSocket} socket */
+  #admit(socket) {
+    let isThere = true
+    const beats = setInterval(() => {
+      if (!isThere) return socket.terminate()
+      isThere = false
+      socket.ping()
+    }, SILENCE_MS / 2)
+    socket.on('pong', () => (isThere = true))
+    this.#pages++
+    socket.on('close', () => {
+      this.#pages--
+      clearInterval(beats)
+    })
+    this.#onPage(socket)
+  }
+}
+
+/** Why a page's WebSocket was closed. @param {number} code @param {string} reason */
+export function whyClosed(code, reason) {
+  if (reason) return reason
+  return code === 1001 ? 'it was closed or reloaded' : 'its connection broke off'
+}

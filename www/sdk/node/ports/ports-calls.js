@@ -1,0 +1,27 @@
+// In a thread that serves ports: takes the calls of its owner (ports-thread.js).
+import { MessagePort, parentPort } from 'node:worker_threads'
+import { flattened } from '../../base/index.js'
+import { onmessage } from '../runtime/message-ports.js'
+
+/**
+ * @typedef {Record<string, (...args: never[]) => unknown>} Calls
+ * @typedef {{ id: number, name: string, args: never[], done?: Int32Array }} Call done: is set when the function has run
+ * @typedef {{ id: number, value?: unknown, error?: object, cause?: object }} Answer
+ */
+
+/** @param {Calls} calls */
+export function serveCalls(calls) {
+  Object.defineProperty(MessagePort.prototype, 'onmessage', onmessage)
+  parentPort?.on('message', async (/** @type {Call} */ { id, name, args, done }) => {
+    /** @type {Answer} */ const answer = { id }
+    try {
+      answer.value = await calls[name](...args)
+    } catch (error) {
+      answer.error = flattened(error)
+      answer.cause = error.cause && flattened(error.cause)
+    }
+    if (!done) return parentPort?.postMessage(answer)
+    Atomics.store(done, 0, 1)
+    Atomics.notify(done, 0)
+  })
+}

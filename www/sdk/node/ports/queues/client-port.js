@@ -1,0 +1,156 @@
+// A TCP port for the clients of queues. Their bytes pass through this thread unread, to and from the queue server.
+//
+// Flow control, both ways: a socket is paused while the server has not used a window of its bytes, and the server learns
+// which of its bytes the socket has taken. So a connection costs a bounded amount of memory, whatever its client does.
+import { once } from 'node:events'
+import { addressOf, postBytes } from '../../../base/index.js'
+import { bind, plain } from '../bind.js'
+
+/** A socket is paused while the queue server has more of its bytes than this still to use. */
+const WINDOW_BYTES = 1024 * 1024
+/** The time in which a client must take the last bytes of a connection that the server has closed, in ms. */
+const LINGER_MS = 5000
+/** The same when the port closes, in ms. */
+export const LAST_LINGER_MS = 500
+/** Each report wakes the server's thread, so written bytes are reported in steps of this size. */
+const REPORT_BYTES = 64 << 10
+/** After this silence TCP asks whether the client's machine is still there, in ms. A client may have no heartbeats. */
+const KEEP_ALIVE_MS = 60000
+/** The most connections at the same time. Further ones are closed at once. */
+export const CONNECTIONS_MAX = 10000
+/** The options of a port's server. */
+export const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
+
+/** Throws if no server takes connections. @typedef {(name: string) => import('../splice.js').PortLike} Connect */
+
+export class ClientPort {
+  #connect
+  #server
+  /** @type {Set<import('node:net').Socket>} */ #sockets = new Set()
+
+  /** @param {Connect} connect @param {import('../../security/index.js').Security} security */
+  constructor(connect, security) {
+    this.#server = security.createServer(TCP, (socket) => this.#accept(socket))
+    this.#connect = connect
+    this.#server.maxConnections = CONNECTIONS_MAX
+  }
+
+  /** Resolves with the port's number. @param {string} host @param {number} port 0 for a free one */
+  open(host, port) {
+    return bind(this.#server, host, port)
+  }
+
+  /** Closes the port and its connections. The clients first get a moment for the server's last bytes. */
+  async close() {
+    const closed = once(this.#server.close(), 'close')
+    const timer = setTimeout(() => this.#sockets.forEach((socket) => socket.destroy()), LAST_LINGER_MS)
+    await closed
+    clearTimeout(timer)
+  }
+
+  /** @param {import('node:net').Socket} socket */
+  #accept(socket) {
+    // `close` follows.
+    socket.on('error', () => {})
+    try {
+      join(socket, this.#connect(nameOf(socket)))
+    } catch {
+      socket.destroy()
+      return
+    }
+    this.#sockets.add(socket)
+    socket.on('close', () => this.#sockets.delete(socket))
+  }
+}
+
+/** The addresses of both ends. @param {import('node:net').Socket} socket */
+export const nameOf = ({ remoteAddress, remotePort = 0, localAddress, localPort = 0 }) =>
+  `${addressOf(plain(remoteAddress), remotePort)} -> ${addressOf(plain(localAddress), localPort)}`
+
+/**
+ * Joins a client's socket and its connection to the queue server. What arrives from one side in one turn of the event loop
+ * goes to the other in one piece: a system call or a message between threads costs more than copying a small chunk.
+ * @param {import('node:stream').Duplex} socket @param {import('../splice.js').PortLike} port
+ */
+export function join(socket, port) {
+  /** @type {Buffer[]} */ let incoming = []
+  /** @type {Uint8Array[]} */ let outgoing = []
+  /** Bytes that the server has still to use. */
+  let ahead = 0
+  let unreported = 0
+  let isEnded = false
+  /** @type {NodeJS.Timeout | undefined} */ let linger
+
+  function post() {
+    if (incoming.length === 0) return
+    // A buffer of its own, because a chunk can be a part of a larger one.
+    const bytes = Buffer.allocUnsafeSlow(lengthOf(incoming))
+    let at = 0
+    for (const chunk of incoming) at += chunk.copy(bytes, at)
+    incoming = []
+    postBytes(port, bytes.buffer)
+  }
+
+  /** @param {number} length */
+  function written(length) {
+    unreported += length
+    if (unreported < REPORT_BYTES) return
+    port.postMessage(unreported)
+    unreported = 0
+  }
+
+  function write() {
+    const last = outgoing.pop()
+    if (!last) return
+    const length = lengthOf(outgoing) + last.length
+    socket.cork()
+    for (const chunk of outgoing) socket.write(chunk)
+    socket.write(last, (error) => error || isEnded || written(length))
+    socket.uncork()
+    outgoing = []
+  }
+
+  function end() {
+    write()
+    isEnded = true
+    incoming = []
+    // Unread bytes would turn the close into a reset, and the client might lose the server's reason.
+    socket.resume().end()
+    linger = setTimeout(() => socket.destroy(), LINGER_MS).unref()
+  }
+
+  port.onmessage = ({ data }) => {
+    if (isEnded) return
+    if (data === null) end()
+    else if (typeof data === 'number') {
+      ahead -= data
+      if (ahead <= WINDOW_BYTES) socket.resume()
+    } else if (outgoing.push(new Uint8Array(data)) === 1) setImmediate(write)
+  }
+  // The first number tells the server that this client reports the bytes that it has taken.
+  port.postMessage(0)
+  socket.on('data', (/** @type {Buffer} */ chunk) => {
+    if (isEnded) return
+    ahead += chunk.length
+    if (ahead > WINDOW_BYTES) socket.pause()
+    if (incoming.push(chunk) === 1) setImmediate(post)
+  })
+  // A client that has closed its half and reads nothing would keep its consumers and their messages.
+  socket.on('end', () => {
+    if (isEnded) return
+    post()
+    port.postMessage(null)
+    end()
+  })
+  socket.on('close', () => {
+    clearTimeout(linger)
+    post()
+    if (!isEnded) port.postMessage(null)
+    isEnded = true
+    outgoing = []
+    port.close()
+  })
+}
+
+/** @param {Uint8Array[]} chunks */
+const lengthOf = (chunks) => chunks.reduce((sum, { length }) => sum + length, 0)

@@ -1,0 +1,66 @@
+// The queue server's ports of `listen`, which a thread of their own serves (queue-ports-worker.js). That thread gets an
+// acceptor of each run of the server, and each run gets an acceptor of each broker.
+import { MessageChannel } from 'node:worker_threads'
+import { linkOf } from '../../../amqp/index.js'
+import { HOST_PREFIX } from '../../../cluster/index.js'
+import { followAcceptors } from '../acceptors.js'
+import { PortsThread } from '../ports-thread.js'
+
+/** @typedef {import('../../../amqp/server-worker.js').ServerWorker} ServerWorker */
+
+/**
+ * As `openQueuePorts`.
+ * @param {import('../../../index.js').Cluster} cluster whose queues are open @param {import('../../../net/listeners.js').Door} door
+ * @param {Parameters<typeof import('./queue-ports.js').openQueuePorts>[1]} options
+ * @returns {Promise<import('./queue-ports.js').QueuePorts>}
+ */
+export async function openQueuePortsInThread(cluster, door, options) {
+  const link = /** @type {import('../../../amqp/messages.js').Link} */ (linkOf(cluster))
+  /** @type {PortsThread<import('./queue-ports-worker.js').QueuePortCalls>} */
+  const thread = new PortsThread('tabmq queue ports', null)
+  /** The servers that have the brokers' acceptors. @type {WeakSet<ServerWorker>} */ const supplied = new WeakSet()
+  /** The server whose acceptor the thread uses. @type {ServerWorker | undefined} */ let current
+  let run = 0
+
+  function follow() {
+    const { access } = link
+    if (current && access === current) return
+    // A restore has closed the acceptor, and its server may stay.
+    if (current && !access) thread.call('release', run)
+    current = undefined
+    if (!access) return void thread.call('use', null, run)
+    if ('status' in access) return void thread.call('use', access, run)
+    const { port1, port2 } = /** @type {globalThis.MessageChannel} */ (/** @type {unknown} */ (new MessageChannel()))
+    const own = ++run
+    current = access
+    access.post({ type: 'addAcceptor', tab: link.tab }, [port1])
+    thread.call('use', port2, own)
+    access.ended.then(() => thread.call('release', own))
+    if (!supplied.has(access)) supply(access)
+  }
+
+  /** @param {ServerWorker} server */
+  function supply(server) {
+    supplied.add(server)
+    const unfollow = followAcceptors(door, (id, acceptor) =>
+      server.post({ type: 'useAcceptor', broker: HOST_PREFIX + id, from: link.worker }, acceptor ? [acceptor] : []),
+    )
+    server.ended.then(unfollow)
+  }
+
+  async function close() {
+    thread.callNow('stopListening')
+    await thread.call('closed')
+    if (link.accessChanged === follow) link.accessChanged = undefined
+    thread.end()
+  }
+
+  link.accessChanged = follow
+  follow()
+  try {
+    return { urls: (await thread.call('open', options)) ?? {}, close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}

@@ -1,0 +1,117 @@
+// The port for STOMP over WebSocket. Any site can try to open a WebSocket to this machine, so Host and Origin are checked.
+import { isUtf8 } from 'node:buffer'
+import { once } from 'node:events'
+import { Duplex } from 'node:stream'
+import { bind } from '../bind.js'
+import { CONNECTIONS_MAX, LAST_LINGER_MS, TCP, join, nameOf } from './client-port.js'
+import { admitsHost, admitsOrigin, originOf } from '../hosts.js'
+import { webSocketServer } from '../../platform.js'
+import { StompFrames } from './stomp-frames.js'
+
+/** The best first. */
+const SUBPROTOCOLS = ['v12.stomp', 'v11.stomp', 'v10.stomp', 'stomp']
+/** The most bytes of one message: above the largest frame, so that the server tells why it refuses one. */
+const MESSAGE_BYTES_MAX = 32 << 20
+/** For the request that opens the WebSocket. */
+const PATIENCE = { headersTimeout: 25000, requestTimeout: 25000, connectionsCheckingInterval: 5000 }
+
+export class StompWsPort {
+  #connect
+  #origins
+  #http
+  /** @type {Set<import('node:stream').Duplex>} */ #sockets = new Set()
+  #hasWarned = false
+
+  /**
+   * @param {import('./client-port.js').Connect} connect @param {string[]} origins besides those of this machine
+   * @param {import('../../security/index.js').Security} security
+   */
+  constructor(connect, origins, security) {
+    this.#http = security.createHttpServer({ ...TCP, ...PATIENCE }, (_, response) => {
+      response.writeHead(426, { 'content-type': 'text/plain', upgrade: 'websocket' })
+      response.end('tabmq: this port takes STOMP over WebSocket\n')
+    })
+    this.#connect = connect
+    this.#origins = origins.map(originOf)
+    this.#http.maxConnections = CONNECTIONS_MAX
+  }
+
+  /** Resolves with the port's number. @param {string} host @param {number} port 0 for a free one */
+  async open(host, port) {
+    const server = new (await webSocketServer())({
+      noServer: true,
+      clientTracking: false,
+      maxPayload: MESSAGE_BYTES_MAX,
+      handleProtocols: (offered) => SUBPROTOCOLS.find((name) => offered.has(name)) ?? false,
+    })
+    this.#http.on('upgrade', (request, socket, head) => {
+      // `close` follows.
+      socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket))
+      this.#sockets.add(socket)
+      const objection = this.#objection(request, host)
+      if (objection === null)
+        return server.handleUpgrade(request, socket, head, (client) => this.#accept(client, request))
+      // A browser tells its page nothing of the reason. Once is enough, since a client tries again and again.
+      if (!this.#hasWarned) console.warn(`tabmq: a WebSocket for STOMP was refused: ${objection}`)
+      this.#hasWarned = true
+      const refusal = `HTTP/1.1 403 Forbidden\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\ntabmq: ${objection}\n`
+      socket.end(refusal, () => socket.destroy())
+    })
+    return bind(this.#http, host, port)
+  }
+
+  /** Closes the port and its connections. The clients first get a moment for the server's last bytes. */
+  async close() {
+    const closed = once(this.#http.close(), 'close')
+    this.#http.closeAllConnections()
+    const timer = setTimeout(() => this.#sockets.forEach((socket) => socket.destroy()), LAST_LINGER_MS)
+    await closed
+    clearTimeout(timer)
+  }
+
+  /** @param {import('node:http').IncomingMessage} request @param {string} host */
+  #objection({ headers }, host) {
+    if (!admitsHost(headers.host ?? '', host, this.#origins)) return 'this host name is not admitted'
+    // Programs that are no browsers have no origin.
+    if (headers.origin === undefined || admitsOrigin(headers.origin, this.#origins)) return null
+    return "name this page's origin, in the form https://example.com, with --origin or in the option origins"
+  }
+
+  /** @param {import('ws').WebSocket} client @param {import('node:http').IncomingMessage} request */
+  #accept(client, request) {
+    client.on('error', () => {})
+    try {
+      const port = this.#connect(nameOf(request.socket))
+      join(streamOf(client), port)
+    } catch {
+      client.close(1013, 'The queue server is not running')
+    }
+  }
+}
+
+/** A message for each frame: text if it is UTF-8. @param {import('ws').WebSocket} client */
+function streamOf(client) {
+  const frames = new StompFrames()
+  const stream = new Duplex({
+    read: () => client.resume(),
+    write(/** @type {Buffer} */ chunk, _, done) {
+      const whole = frames.push(chunk)
+      const last = whole.pop()
+      for (const frame of whole) client.send(frame, { binary: !isUtf8(frame) })
+      // An error ends the socket, after the messages that have come.
+      if (last) client.send(last, { binary: !isUtf8(last) }, () => done())
+      else done()
+    },
+    final(done) {
+      client.close(1000)
+      done()
+    },
+    destroy(error, done) {
+      client.terminate()
+      done(error)
+    },
+  })
+  client.on('message', (message) => stream.push(message) || client.pause())
+  client.on('close', () => stream.push(null))
+  return stream.on('error', () => {})
+}

@@ -1,0 +1,83 @@
+// Connections to Kafka brokers, over TCP or TLS.
+import { connect, isIP } from 'node:net'
+import { connect as connectTls } from 'node:tls'
+import { TabmqOptionError, addressOf } from '../../base/index.js'
+import { clientPort } from '../../net/index.js'
+import { loggingIn, mechanismOf } from '../../sasl/index.js'
+import { splice } from './splice.js'
+
+/**
+ * True, or the options of node:tls, such as `ca`, `cert` and `key`.
+ * @typedef {boolean | import('node:tls').ConnectionOptions} Tls
+ */
+
+/** A broker that closes a connection with a request unread, or just ahead of one, gives these errors. */
+const HUNG_UP = ['ECONNRESET', 'EPIPE']
+
+/**
+ * Opens a socket. `told` gets null when it is connected, and the reason when it can't be or breaks off. It hears nothing
+ * of a broker that hangs up: that one has been reached.
+ * @param {string} host @param {number} port
+ * @param {{ servers: string[], tls: Tls }} cluster servers: the addresses that a person has entered
+ * @param {(reason: string | null) => void} told
+ */
+export function socketTo(host, port, { servers, tls }, told) {
+  const address = { host, port, noDelay: true }
+  const socket = tls
+    ? connectTls({ ...address, ...(isIP(host) ? {} : { servername: host }), ...(tls === true ? {} : tls) })
+    : connect(address)
+  let isConnected = false
+  socket.on(tls ? 'secureConnect' : 'connect', () => {
+    isConnected = true
+    told(null)
+  })
+  socket.on('error', (/** @type {NodeJS.ErrnoException} */ error) => {
+    if (isConnected && HUNG_UP.includes(String(error.code))) return
+    // A cluster in a container often names itself as nobody outside of it does.
+    const named = servers.includes(addressOf(host, port))
+      ? ''
+      : " (the address comes from the cluster's advertised.listeners)"
+    told(reasonOf(error) + named)
+  })
+  return socket
+}
+
+/** @param {any} error with several addresses of a host, Node has an error for each */
+const reasonOf = (error) => error.message || error.errors?.[0]?.message || error.code
+
+/**
+ * A client's port for a socket.
+ * @param {import('node:net').Socket} socket @param {{ reports: boolean }} how as in `splice`
+ */
+export function portOver(socket, how) {
+  const client = clientPort((data) => end.onmessage?.({ data }))
+  /** @type {import('./splice.js').PortLike} */
+  const end = {
+    onmessage: null,
+    postMessage: (data) => client.onmessage?.(/** @type {any} */ ({ data })),
+    close() {},
+  }
+  splice(socket, end, how)
+  return client
+}
+
+/**
+ * How the clients of this process reach brokers.
+ * @param {string[] | undefined} servers @param {Tls} tls
+ * @param {import('../../index.js').SaslOptions} [sasl] a refusal of it is reported as the reason why the broker can't be reached
+ * @returns {import('../../remote/remote-kafka.js').Route}
+ */
+export function tcp(servers, tls, sasl) {
+  if (!servers) throw new TabmqOptionError('brokers', "is required, such as ['localhost:9092']")
+  const mechanism = sasl && mechanismOf(sasl)
+  return {
+    connect(host, port, told) {
+      const socket = socketTo(host, port, { servers, tls }, told)
+      // Clients keep the process alive while they wait: see stayAlive in platform.js.
+      socket.unref()
+      const broker = portOver(socket, { reports: false })
+      return mechanism ? loggingIn(broker, mechanism, ({ message }) => told(message)) : broker
+    },
+    close() {},
+  }
+}
