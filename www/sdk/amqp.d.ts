@@ -17,8 +17,8 @@ export function openQueues(options: JournalOptions): Promise<Queues>
  */
 export function webSocketFactory(source: Cluster | Queues): () => InstanceType<WebSocketClass>
 
-/** What a connection speaks. */
-export type Protocol = 'amqp' | 'stomp' | 'openwire'
+/** What a connection speaks. 'stomp' is STOMP in ActiveMQ's dialect. */
+export type Protocol = 'amqp' | 'stomp' | 'rabbitmq-stomp' | 'openwire'
 
 export interface QueuesOptions {
   /** RabbitMQ's definitions.json, parsed or as text. They are imported now, and again after each `cluster.reset()` while these queues are open. */

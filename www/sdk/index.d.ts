@@ -179,6 +179,8 @@ export interface ListenOptions {
   stompPort?: number
   /** STOMP over WebSocket. */
   stompWsPort?: number
+  /** Whose destinations and headers the two STOMP ports understand. Default: 'activemq'. */
+  stompDialect?: 'activemq' | 'rabbitmq'
   /** For ActiveMQ's JMS client. */
   openwirePort?: number
   /** The sites whose pages may use `stompWsPort`, such as 'https://example.com'. Pages from this machine always may. */

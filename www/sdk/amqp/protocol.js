@@ -4,7 +4,7 @@
 export const QUEUES_VERSION = 2
 
 /** The usual port of each protocol, for the name of a connection in a page. */
-export const PORTS = { amqp: 5672, stomp: 61613, openwire: 61616 }
+export const PORTS = { amqp: 5672, stomp: 61613, 'rabbitmq-stomp': 61613, openwire: 61616 }
 
 /** The management API's response while no server runs. @param {string} reason */
 export const unavailable = (reason) => ({ status: 503, body: JSON.stringify({ error: 'service_unavailable', reason }) })

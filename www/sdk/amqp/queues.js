@@ -122,7 +122,7 @@ export class Queues {
   /** @type {Api['connect']} */
   connect(name, protocol = 'amqp') {
     if (!Object.hasOwn(PORTS, protocol))
-      throw this.#public(new TabmqOptionError('protocol', "must be 'amqp', 'stomp' or 'openwire'"))
+      throw this.#public(new TabmqOptionError('protocol', "must be 'amqp', 'stomp', 'rabbitmq-stomp' or 'openwire'"))
     if (name === undefined)
       name = `${this.#link.tab.slice(1, 13)}:${++this.#lastConnection} -> tabmq:${PORTS[protocol]}`
     if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)

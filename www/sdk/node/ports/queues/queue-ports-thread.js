@@ -12,7 +12,7 @@ import { PortsThread } from '../ports-thread.js'
  * As `openQueuePorts`.
  * @param {import('../../../index.js').Cluster} cluster whose queues are open @param {import('../../../net/listeners.js').Door} door
  * @param {Parameters<typeof import('./queue-ports.js').openQueuePorts>[1]} options
- * @returns {Promise<import('./queue-ports.js').QueuePorts>}
+ * @returns {Promise<Omit<import('./queue-ports.js').QueuePorts, 'services'>>}
  */
 export async function openQueuePortsInThread(cluster, door, options) {
   const link = /** @type {import('../../../amqp/messages.js').Link} */ (linkOf(cluster))

@@ -1,4 +1,5 @@
-// The ports of a queue server: one for each protocol, and the management API.
+// The ports of a queue server: one for each protocol, and the management API. Several services, such as the RabbitMQ and
+// the ActiveMQ of a compose file, can share the server, each with its own ports, users and STOMP dialect.
 import { addressOf } from '../../../base/index.js'
 import { ClientPort } from './client-port.js'
 import { EVERYWHERE } from '../hosts.js'
@@ -6,63 +7,86 @@ import { MANAGEMENT_HOST, ManagementPort } from './management-port.js'
 import { Security, checkSecurity } from '../../security/index.js'
 import { StompWsPort } from './stomp-ws-port.js'
 
-/** The ports, each with the scheme of its URL. Its option ends with `Port`, and its URL's name with `Url`. */
-const SCHEMES = /** @type {const} */ ({
-  amqp: 'amqp',
-  stomp: 'stomp',
-  stompWs: 'ws',
-  openwire: 'tcp',
-  management: 'http',
+/**
+ * The ports, each with the scheme of its URL and RabbitMQ's names for such a listener, without and with TLS. A port's
+ * option ends with `Port`, and its URL's name with `Url`.
+ */
+const KINDS = /** @type {const} */ ({
+  amqp: { scheme: 'amqp', listener: ['amqp', 'amqp/ssl'] },
+  stomp: { scheme: 'stomp', listener: ['stomp', 'stomp/ssl'] },
+  stompWs: { scheme: 'ws', listener: ['http/web-stomp', 'https/web-stomp'] },
+  openwire: { scheme: 'tcp', listener: ['openwire', 'openwire/ssl'] },
+  management: { scheme: 'http', listener: ['http', 'https'] },
 })
 
 /**
- * @typedef {keyof typeof SCHEMES} PortName
+ * @typedef {keyof typeof KINDS} PortName
  * @typedef {{ [Name in PortName as `${Name}Port`]?: number }} PortNumbers
+ * @typedef {{ [Name in PortName as `${Name}Url`]?: string }} Urls
+ * @typedef {PortNumbers & { stompDialect?: 'activemq' | 'rabbitmq' } & Parameters<typeof checkSecurity>[0]} Service
+ * @typedef {{ protocol: string, host: string, port: number }} Listener an open port. protocol: as RabbitMQ names it
  * @typedef {Object} QueuePorts
- * @property {{ [Name in PortName as `${Name}Url`]?: string }} urls of the ports that were asked for
+ * @property {Urls} urls of the first port of each kind
+ * @property {Urls[]} services the URLs of each of the option `services`
  * @property {() => Promise<unknown>} close resolves when all connections are closed
  */
 
-export const PORT_NAMES = /** @type {PortName[]} */ (Object.keys(SCHEMES))
+export const PORT_NAMES = /** @type {PortName[]} */ (Object.keys(KINDS))
 
 /**
- * Opens the ports that have a number, or none. The TabmqListenError of one that can't be opened has its `option`.
+ * Opens the ports that have a number, or none. The TabmqListenError of one that can't be opened has its `option`, and
+ * `service` if it belongs to one of `services`: the index.
  * @param {import('../../../net/queue-tunnel.js').QueueServer} server
- * @param {PortNumbers & { host: string, origins?: string[] } & Parameters<typeof checkSecurity>[0]} options host: that of
- *   all but the management API
+ * @param {Service & { host: string, origins?: string[], services?: Service[] }} options host: that of all but the
+ *   management API. services: further ports, which inherit only `host` and `origins`
  * @returns {Promise<QueuePorts>}
  */
-export async function openQueuePorts(server, { host, origins = [], users, tls, ...numbers }) {
-  const security = new Security(checkSecurity({ users, tls }))
+export async function openQueuePorts(server, { host, origins = [], services = [], ...own }) {
   /** @type {{ close(): Promise<unknown> }[]} */ const open = []
-  /** @type {QueuePorts} */ const ports = { urls: {}, close: () => Promise.all(open.map((port) => port.close())) }
+  /** @type {Listener[]} */ const listeners = []
+  const close = () => Promise.all(open.map((port) => port.close()))
 
-  /** Resolves with the port's address. @param {PortName} name @param {number} number */
-  async function openPort(name, number) {
-    if (name === 'management') {
-      const port = new ManagementPort(
+  /** @param {PortName} name @param {Service} service @param {Security} security */
+  function create(name, { stompDialect }, security) {
+    if (name === 'management')
+      return new ManagementPort(
         security.guardApi((request) => server.request(request)),
         security,
       )
-      open.push(port)
-      return `${MANAGEMENT_HOST}:${await port.open(number)}`
-    }
-    const connect = (/** @type {string} */ client) =>
-      security.announceUsers(server.connect(client, name === 'stompWs' ? 'stomp' : name))
-    const port = name === 'stompWs' ? new StompWsPort(connect, origins, security) : new ClientPort(connect, security)
-    open.push(port)
-    return addressOf(EVERYWHERE.includes(host) ? '127.0.0.1' : host, await port.open(host, number))
+    const stomp = stompDialect === 'rabbitmq' ? 'rabbitmq-stomp' : 'stomp'
+    const protocol = name === 'stomp' || name === 'stompWs' ? stomp : name
+    const connect = (/** @type {string} */ client) => security.announceUsers(server.connect(client, protocol))
+    return name === 'stompWs' ? new StompWsPort(connect, origins, security) : new ClientPort(connect, security)
   }
 
-  for (const name of PORT_NAMES) {
-    const number = numbers[`${name}Port`]
-    try {
-      if (number !== undefined)
-        ports.urls[`${name}Url`] = `${security.scheme(SCHEMES[name])}://${await openPort(name, number)}`
-    } catch (error) {
-      await ports.close()
-      throw Object.assign(error, { option: `${name}Port` })
-    }
+  /** Resolves with the port's URL. @param {PortName} name @param {number} number @param {Service} service @param {Security} security */
+  async function openPort(name, number, service, security) {
+    const port = create(name, service, security)
+    open.push(port)
+    const [at, bound] =
+      port instanceof ManagementPort
+        ? [MANAGEMENT_HOST, await port.open(number)]
+        : [host, await port.open(host, number)]
+    listeners.push({ protocol: KINDS[name].listener[service.tls ? 1 : 0], host: at, port: bound })
+    const address = addressOf(EVERYWHERE.includes(at) ? '127.0.0.1' : at, bound)
+    const path = name === 'stompWs' && service.stompDialect === 'rabbitmq' ? '/ws' : ''
+    return `${security.scheme(KINDS[name].scheme)}://${address}${path}`
   }
-  return ports
+
+  const all = [own, ...services].map((service) => ({ service, security: new Security(checkSecurity(service)) }))
+  /** @type {Urls[]} */ const opened = []
+  for (const { service, security } of all) {
+    /** @type {Urls} */ const urls = {}
+    for (const name of PORT_NAMES) {
+      const number = service[`${name}Port`]
+      try {
+        if (number !== undefined) urls[`${name}Url`] = await openPort(name, number, service, security)
+      } catch (error) {
+        await close()
+        throw Object.assign(error, { option: `${name}Port` }, opened.length > 0 && { service: opened.length - 1 })
+      }
+    }
+    opened.push(urls)
+  }
+  return { urls: Object.assign({}, ...[...opened].reverse()), services: opened.slice(1), close }
 }
