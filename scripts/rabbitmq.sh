@@ -2,6 +2,7 @@
 # Runs RabbitMQ, to compare tabmq with it: scripts/rabbitmq.sh FOLDER AMQP_PORT MANAGEMENT_PORT. It listens on 127.0.0.1, and Erlang takes
 # the two ports after the last. Without arguments it only installs RabbitMQ, from conda-forge into ~/.cache/tabmq. Further arguments
 # are a command of rabbitmqctl for that server. DELAYED_PLUGIN may name a folder with the plugin for `x-delayed-message`.
+# STOMP_PORT and WEB_STOMP_PORT enable the STOMP plugins on these ports. MORE_PLUGINS is a comma-separated list of further plugins.
 set -euo pipefail
 
 VERSION=4.2.5
@@ -19,7 +20,10 @@ if [ $# -gt 3 ]; then
   RABBITMQ_CTL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1}' exec "$home/lib/rabbitmq/sbin/rabbitmqctl" "${@:4}"
 fi
 
-echo "[rabbitmq_management${DELAYED_PLUGIN:+, rabbitmq_delayed_message_exchange}]." >"$folder/plugins"
+plugins=rabbitmq_management,rabbitmq_shovel,rabbitmq_shovel_management,rabbitmq_consistent_hash_exchange,rabbitmq_sharding
+plugins+=,rabbitmq_random_exchange,rabbitmq_recent_history_exchange,rabbitmq_jms_topic_exchange${MORE_PLUGINS:+,$MORE_PLUGINS}
+plugins+=${DELAYED_PLUGIN:+,rabbitmq_delayed_message_exchange}${STOMP_PORT:+,rabbitmq_stomp}${WEB_STOMP_PORT:+,rabbitmq_web_stomp}
+echo "[$plugins]." >"$folder/plugins"
 cat >"$folder/rabbitmq.conf" <<CONF
 listeners.tcp.1 = 127.0.0.1:$2
 management.tcp.ip = 127.0.0.1
@@ -27,6 +31,14 @@ management.tcp.port = $port
 distribution.listener.interface = 127.0.0.1
 collect_statistics_interval = 500
 CONF
+if [ -n "${STOMP_PORT:-}" ]; then
+  echo "stomp.listeners.tcp.1 = 127.0.0.1:$STOMP_PORT"
+elif [ -n "${WEB_STOMP_PORT:-}" ]; then
+  echo 'stomp.listeners.tcp = none'
+fi >>"$folder/rabbitmq.conf"
+if [ -n "${WEB_STOMP_PORT:-}" ]; then
+  printf 'web_stomp.tcp.ip = 127.0.0.1\nweb_stomp.tcp.port = %s\n' "$WEB_STOMP_PORT" >>"$folder/rabbitmq.conf"
+fi
 export RABBITMQ_PLUGINS_DIR=$home/lib/rabbitmq/plugins${DELAYED_PLUGIN:+:$DELAYED_PLUGIN}
 export RABBITMQ_DIST_PORT=$((port + 1)) RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf
 export RABBITMQ_MNESIA_BASE=$folder/data RABBITMQ_LOG_BASE=$folder/log RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins
