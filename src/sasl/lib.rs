@@ -1,1 +1,8 @@
 //! Kafka's SASL logins (KIP-43, KIP-152) with PLAIN and SCRAM, for brokers and clients.
+
+mod mechanism;
+pub mod scram;
+mod secret;
+
+pub use mechanism::{Mechanism, ScramMechanism};
+pub use secret::Secret;
