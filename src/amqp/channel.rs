@@ -348,11 +348,13 @@ impl Channel {
             Method::BasicCancel { consumer_tag, nowait } => self.cancel(consumer_tag, nowait, context)?,
             Method::ConfirmSelect { nowait } => {
                 self.publisher.select_confirms()?;
+                context.queues.set_session_mode(self.session, |mode| mode.confirms = true);
                 self.is_selecting_confirms |= !nowait;
                 self.reply((!nowait).then_some(Method::ConfirmSelectOk), context);
             }
             Method::TxSelect => {
                 self.publisher.select_transactions()?;
+                context.queues.set_session_mode(self.session, |mode| mode.is_transactional = true);
                 self.reply(Some(Method::TxSelectOk), context);
             }
             Method::TxCommit => {
@@ -417,6 +419,7 @@ impl Channel {
         context.queues.set_session_prefetch(self.session, if global { count.into() } else { 0 })?;
         if !global {
             self.prefetch = count;
+            context.queues.set_session_mode(self.session, |mode| mode.prefetch = count);
         }
         self.reply(Some(Method::BasicQosOk), context);
         Ok(())

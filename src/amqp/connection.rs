@@ -8,6 +8,7 @@
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_queues::jms::SelectorBudget;
+use tabmq_queues::stats::Tuning;
 use tabmq_queues::{Client, ConnectionId, Output, PortUsers, Queues};
 
 use crate::channel::{self, Context};
@@ -382,6 +383,11 @@ impl Connection {
             (State::Opening, Method::ConnectionOpen { virtual_host }) => {
                 self.client.vhost = utf8(&virtual_host)?.into();
                 queues.connect(self.id, std::mem::take(&mut self.client))?;
+                let heartbeat = self.heartbeat.as_ref().map_or(Duration::ZERO, |it| it.interval);
+                queues.set_tuning(
+                    self.id,
+                    Tuning::new(self.channels.count_max, self.outbox.frame_max, heartbeat),
+                );
                 self.outbox.method(0, &Method::ConnectionOpenOk);
                 self.state = State::Running;
                 self.timeout = None;

@@ -1,5 +1,6 @@
 //! What becomes of a channel's publishes: passed on, confirmed, or held in a transaction with the channel's acks.
 
+use tabmq_queues::stats::Stat;
 use tabmq_queues::{DeliveryId, Outcome, Queues, SessionId};
 
 use crate::confirms::Confirms;
@@ -160,6 +161,7 @@ impl Publisher {
             self.confirms.expect();
         }
         if let Some(message) = unrouted.filter(|_| mandatory) {
+            queues.count(self.session, Stat::Returned);
             outbox.unroutable(self.session.number as u16, message);
             self.confirms.end_ack();
         }

@@ -238,7 +238,8 @@ impl Sockets {
         for connection in std::mem::take(&mut self.touched) {
             let Some(socket) = self.open.get_mut(&connection) else { continue };
             socket.is_touched = false;
-            socket.flush(socket.protocol.is_closed(), outputs);
+            let (read, sent) = socket.flush(socket.protocol.is_closed(), outputs);
+            queues.count_bytes(connection, read, sent);
             if socket.protocol.is_closed() {
                 let id = socket.id;
                 outputs.push_back(Output::Close(id));
@@ -300,14 +301,18 @@ impl Socket {
     }
 
     /// Beyond the window the bytes stay with the protocol, which stops reading a client that only sends requests.
-    fn flush(&mut self, is_last: bool, outputs: &mut VecDeque<Output>) {
+    /// Returns the numbers of bytes that were read and sent.
+    fn flush(&mut self, is_last: bool, outputs: &mut VecDeque<Output>) -> (usize, usize) {
+        let unwritten = self.unwritten;
         if self.protocol.unsent_bytes() > 0 && (is_last || self.unwritten < WINDOW_BYTES) {
             let bytes = self.protocol.take_bytes();
             self.unwritten += bytes.len();
             outputs.push_back(Output::Send(self.id, bytes));
         }
-        if let read @ 1.. = self.protocol.take_read() {
+        let read = self.protocol.take_read();
+        if read > 0 {
             outputs.push_back(Output::Read(self.id, read));
         }
+        (read, self.unwritten - unwritten)
     }
 }

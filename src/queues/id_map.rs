@@ -57,6 +57,11 @@ impl<V: Keyed> IdMap<V> {
         self.len
     }
 
+    pub fn heap_bytes(&self) -> usize {
+        let bytes = |chunk: &Chunk<V>| chunk.values.capacity() * size_of::<V>() + chunk.packed.len();
+        self.chunks.capacity() * size_of::<Chunk<V>>() + self.chunks.iter().map(bytes).sum::<usize>()
+    }
+
     pub fn first(&self) -> Option<&V> {
         self.chunks.front()?.values.front()
     }

@@ -35,6 +35,7 @@ mod session;
 pub mod settings;
 mod spec;
 mod state;
+pub mod stats;
 mod store;
 mod stream_filter;
 mod trace;

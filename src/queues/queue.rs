@@ -13,6 +13,7 @@ use crate::jms::Filter;
 use crate::ready::Ready;
 use crate::search::Groups;
 use crate::settings::{Overflow, QueueType, Resource};
+use crate::stats::Meter;
 use crate::{
     ConnectionId, ConsumerId, Counters, DeathReason, MessageId, Name, QueueSettings, QueueSpec, ReaderId,
 };
@@ -151,6 +152,7 @@ pub(crate) struct Queue {
     pub is_dirty: bool,
     pub is_deferred: bool,
     pub counters: Counters,
+    pub meter: Meter,
 }
 
 impl Queue {
@@ -191,6 +193,7 @@ impl Queue {
             is_dirty: false,
             is_deferred: false,
             counters: Counters::default(),
+            meter: Meter::default(),
         }
     }
 

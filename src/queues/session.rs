@@ -10,6 +10,7 @@ use crate::id_map::{IdMap, Keyed};
 use crate::jms::fields;
 use crate::mutation::{Mutation, mutated};
 use crate::search::Search;
+use crate::stats::{Meter, SessionMode, Tuning};
 use crate::store::Mark;
 use crate::stream_filter::StreamFilter;
 use crate::{Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageId, Name, SessionId};
@@ -25,6 +26,8 @@ pub(crate) struct Connection {
     pub connected_at: Instant,
     pub is_writable: bool,
     pub exclusive_queues: BTreeSet<QueueId>,
+    pub meter: Box<Meter>,
+    pub tuning: Option<Tuning>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -187,6 +190,8 @@ pub(crate) struct Session {
     pub permitted: Option<Name>,
     /// When its timer is set for.
     pub timer: Instant,
+    pub meter: Meter,
+    pub mode: SessionMode,
 }
 
 impl Session {
@@ -215,6 +220,8 @@ impl Session {
             appends: BTreeSet::new(),
             permitted: None,
             timer: NEVER,
+            meter: Meter::default(),
+            mode: SessionMode::default(),
         }
     }
 

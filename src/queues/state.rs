@@ -9,6 +9,7 @@ use tabmq_base::time::Instant;
 use crate::entry::{Entry, QueueId};
 use crate::queue::Queue;
 use crate::session::{Connection, Consumer, Pending, Session};
+use crate::stats::{Meter, next_sample};
 use crate::store::{Loading, Mark, Store};
 use crate::trace::Trace;
 use crate::vhost::Vhost;
@@ -40,6 +41,8 @@ pub struct Queues {
     pub(crate) rewrite: Option<Rewrite>,
     pub(crate) trace: Trace,
     pub(crate) counters: Counters,
+    pub(crate) churn: Meter,
+    pub(crate) next_sample: Instant,
     pub(crate) last_published: (MessageId, bool),
 }
 
@@ -65,6 +68,8 @@ impl Queues {
             rewrite: None,
             trace: Trace::default(),
             counters: Counters::default(),
+            churn: Meter::default(),
+            next_sample: next_sample(now),
             last_published: (MessageId(0), false),
         }
     }

@@ -6,6 +6,7 @@ use tabmq_base::time::Duration;
 use crate::entry::QueueId;
 use crate::routing::{Bindings, ExchangeKind};
 use crate::settings::ExchangeSettings;
+use crate::stats::Meter;
 use crate::{Binding, Destination, ExchangeSpec, Message, Name, Permission, Policy, Value, VhostSpec};
 
 /// RabbitMQ's exchange for copies of all messages. Tools expect it, but it gets none here.
@@ -29,11 +30,19 @@ pub(crate) struct Exchange {
     pub bindings: Bindings,
     /// The queue in which its delayed messages wait.
     pub delayed: Option<QueueId>,
+    pub meter: Box<Meter>,
 }
 
 impl Exchange {
     pub fn new(spec: ExchangeSpec, settings: ExchangeSettings) -> Self {
-        Self { bindings: Bindings::new(settings.kind), spec, settings, policy: None, delayed: None }
+        Self {
+            bindings: Bindings::new(settings.kind),
+            spec,
+            settings,
+            policy: None,
+            delayed: None,
+            meter: Box::default(),
+        }
     }
 }
 
@@ -57,6 +66,7 @@ pub(crate) struct Vhost {
     pub queues: SortedMap<Name, QueueId>,
     /// All bindings by destination, each with its source.
     pub bound_to: SortedMap<Destination, SortedSet<(Name, Binding)>>,
+    pub meter: Box<Meter>,
 }
 
 impl Vhost {
@@ -77,6 +87,7 @@ impl Vhost {
             exchanges: built_in.into(),
             queues: SortedMap::new(),
             bound_to: SortedMap::new(),
+            meter: Box::default(),
         }
     }
 

@@ -8,6 +8,7 @@ use super::checks::detach;
 use crate::mutation::{Mutation, mutated};
 use crate::session::{Connection, Pending, Session};
 use crate::state::Timer;
+use crate::stats::Stat;
 use crate::{Client, ConnectionId, Error, ErrorKind, Name, Queues, SessionId};
 
 /// The ids of all sessions that a connection can have.
@@ -34,8 +35,15 @@ impl Queues {
         }
         client.properties = detach(&client.properties)?;
         self.disconnect(connection);
-        let (client, exclusive_queues) = (Arc::new(client), BTreeSet::new());
-        let state = Connection { client, connected_at: self.now, is_writable: true, exclusive_queues };
+        self.churn.counts[Stat::ConnectionCreated] += u64::from(client.protocol.is_some());
+        let state = Connection {
+            client: Arc::new(client),
+            connected_at: self.now,
+            is_writable: true,
+            exclusive_queues: BTreeSet::new(),
+            meter: Box::default(),
+            tuning: None,
+        };
         self.connections.insert(connection, state);
         Ok(())
     }
@@ -43,6 +51,7 @@ impl Queues {
     /// Closes its sessions and deletes its exclusive queues. An unknown connection is no error.
     pub fn disconnect(&mut self, connection: ConnectionId) {
         let Some(state) = self.connections.remove(&connection) else { return };
+        self.churn.counts[Stat::ConnectionClosed] += u64::from(state.client.protocol.is_some());
         if let Some(recording) = &mut self.trace.recording {
             recording.clients.close(self.now, connection);
         }
@@ -74,7 +83,10 @@ impl Queues {
     pub fn open_session(&mut self, session: SessionId) {
         let serial = self.next_id();
         if let Some(connection) = self.connections.get(&session.connection) {
-            self.sessions.entry(session).or_insert_with(|| Box::new(Session::new(serial, connection)));
+            self.sessions.entry(session).or_insert_with(|| {
+                self.churn.counts[Stat::SessionCreated] += u64::from(connection.client.protocol.is_some());
+                Box::new(Session::new(serial, connection))
+            });
         }
     }
 
@@ -97,6 +109,7 @@ impl Queues {
 
     fn remove_session(&mut self, id: SessionId) {
         let Some(mut session) = self.sessions.remove(&id) else { return };
+        self.count_closed(&session);
         self.agenda.timers.remove(&(session.timer, Timer::Session(id)));
         let mut unsent = BTreeSet::new();
         for pending in &session.outputs {

@@ -8,6 +8,7 @@ use crate::entry::QueueId;
 use crate::queue::{Queue, Role};
 use crate::session::{Consumer, ConsumerKind, Pending, Session};
 use crate::settings::{ConsumerSettings, QueueType};
+use crate::stats::Stat;
 use crate::{
     ConsumerId, ConsumerSpec, Error, ErrorKind, QueueSpec, Queues, ReaderId, SessionId, TopicRequest,
 };
@@ -92,6 +93,9 @@ impl Queues {
         let entry = queue.ready.first(|entry| self.store.can_deliver(entry));
         if let Some(entry) = entry {
             self.deliver(id, entry, session, None, !no_ack);
+        } else {
+            queue.meter.counts[Stat::GotNothing] += 1;
+            self.count(session, Stat::GotNothing);
         }
         self.run();
         Ok(entry.is_some())

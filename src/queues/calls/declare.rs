@@ -12,6 +12,7 @@ use crate::queue::{Queue, Role};
 use crate::session::Pending;
 use crate::settings::QueueType;
 use crate::state::Timer;
+use crate::stats::Stat;
 use crate::store::record;
 use crate::{
     Declared, Destination, DropReason, Error, Name, Policy, QueueSettings, QueueSpec, Queues, SessionId,
@@ -45,6 +46,7 @@ impl Queues {
         };
         let queue = self.queues.get_mut(&id).ok_or_else(missing)?;
         queue.used_at = self.now;
+        self.churn.counts[Stat::QueueDeclared] += 1;
         let queue = &self.queues[&id];
         let (name, consumers) = (queue.name.clone(), queue.consumers.len() as u32);
         let declared = Declared { name, ready: self.ready_count(queue), consumers };
@@ -178,6 +180,7 @@ impl Queues {
             queue.owner = Some(session.connection);
             connection.exclusive_queues.insert(id);
         }
+        self.churn.counts[Stat::QueueCreated] += 1;
         self.insert_queue(queue);
         self.store_queue(id);
         self.open_topics(id, Some(session));
@@ -234,6 +237,8 @@ impl Queues {
         let Some(mut queue) = self.queues.remove(&id) else { return };
         self.agenda.timers.remove(&(queue.timer, Timer::Queue(id)));
         if !queue.is_delay() {
+            self.churn.counts[Stat::QueueDeleted] +=
+                u64::from(queue.is_declared() && queue.role != Role::Reply);
             // First, so that what follows is an orphan if the server ends in between.
             self.store.undefine(&record::key(record::QUEUE, &[&queue.vhost, &queue.name]));
             if let Some(vhost) = self.vhosts.get_mut(&queue.vhost) {

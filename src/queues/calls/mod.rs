@@ -20,6 +20,7 @@ mod outputs;
 mod publish;
 mod repair;
 mod settle;
+mod stats;
 mod streams;
 mod time;
 mod traffic;

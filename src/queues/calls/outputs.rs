@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::jms::fields::{FIRST_OF_GROUP, TRACE_ID};
 use crate::session::{Consumer, Held, Outgoing, Pending};
 use crate::state::Confirm;
+use crate::stats::Stat;
 use crate::store::Fetched;
 use crate::vhost::header;
 use crate::{Delivery, DropReason, Error, Event, Message, Output, Queues, SessionId, Table, Value};
@@ -90,6 +91,7 @@ impl Queues {
             let Confirm { session, serial, ticket, accepted, .. } = confirm;
             if let Some(state) = self.sessions.get_mut(&session).filter(|it| it.serial == serial) {
                 state.unconfirmed -= 1;
+                state.meter.counts[Stat::Confirmed] += u64::from(accepted && !state.mode.is_transactional);
                 return Some(Output::Confirm { session, ticket, accepted });
             }
         }
@@ -162,7 +164,11 @@ impl Queues {
                 Arc::default()
             }
         };
-        if let Some(held) = id.and_then(|id| self.sessions.get(&session)?.held.get_unpacked(id.0).copied()) {
+        if let Some(state) = self.sessions.get_mut(&session)
+            && let Some(held) = id.and_then(|id| state.held.get_unpacked(id.0).copied())
+        {
+            state.meter.counts[Stat::of_delivery(consumer.is_some(), needs_ack)] += 1;
+            state.meter.counts[Stat::Redelivered] += u64::from(redelivered);
             let offset = outgoing.header.filter(|(name, _)| *name == STREAM_OFFSET).map(|(_, offset)| offset);
             self.report_delivery(session, &held, redelivered);
             self.record_delivery(session, &held, &message, redelivered, offset);
@@ -179,8 +185,11 @@ impl Queues {
 
     /// A delivery counts when it leaves, since it may wait long for the journal.
     fn report_delivery(&mut self, session: SessionId, held: &Held, redelivered: bool) {
-        let queue = self.queues.get_mut(&held.queue);
-        for counters in queue.map(|queue| &mut queue.counters).into_iter().chain([&mut self.counters]) {
+        let of_queue = self.queues.get_mut(&held.queue).map(|queue| {
+            queue.meter.counts[Stat::of_delivery(held.consumer.is_some(), held.needs_ack)] += 1;
+            &mut queue.counters
+        });
+        for counters in of_queue.into_iter().chain([&mut self.counters]) {
             counters.delivered += 1;
             counters.redelivered += u64::from(redelivered);
         }

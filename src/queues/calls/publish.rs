@@ -12,6 +12,7 @@ use crate::queue::{Leaving, Queue};
 use crate::session::Session;
 use crate::settings::{Overflow, expiration};
 use crate::state::Confirm;
+use crate::stats::Stat;
 use crate::store::Mark;
 use crate::vhost::{Route, Vhost, delay, header};
 use crate::{
@@ -109,6 +110,10 @@ impl Queues {
         {
             state.permitted = Some(message.exchange.clone());
         }
+        self.count_publish(&vhost, &message.exchange, is_routed);
+        if !is_routed {
+            self.count(session, Stat::Unroutable);
+        }
         self.published(session, placed, ticket);
         Ok((!is_routed).then_some(message))
     }
@@ -191,6 +196,7 @@ impl Queues {
         self.counters.published += 1;
         self.last_published = (placed.id, placed.is_routed);
         if let Some(session) = self.sessions.get_mut(&id) {
+            session.meter.counts[Stat::Published] += 1;
             session.written = session.written.max(placed.mark);
             session.unconfirmed += u64::from(ticket.is_some());
             let serial = session.serial;

@@ -4,13 +4,18 @@ use crate::entry::{Entry, QueueId};
 use crate::mutation::{Mutation, mutated};
 
 use crate::session::Held;
+use crate::stats::Stat;
 use crate::{DeathReason, DeliveryId, Event, MessageId, Outcome, Queues, SessionId};
 
 impl Queues {
     /// Settles deliveries of this session, all before anything is dispatched. Those of a deleted queue are ignored.
     pub fn settle(&mut self, session: SessionId, deliveries: &[DeliveryId], outcome: Outcome) {
         let before = self.store.journal.mark();
-        let was_full = self.sessions.get(&session).is_some_and(|session| session.is_full());
+        let was_full = self.sessions.get_mut(&session).is_some_and(|session| {
+            session.meter.counts[Stat::Acked] +=
+                if outcome == Outcome::Ack { deliveries.len() as u64 } else { 0 };
+            session.is_full()
+        });
 
         for delivery in deliveries {
             let Some(held) = self.take_delivery(session, *delivery) else { continue };

@@ -11,6 +11,7 @@ impl Queues {
     /// Sets the time, and does what is due. Cheap if nothing is. The server calls it before each input.
     pub fn tick(&mut self, now: Instant) {
         if now > self.now {
+            self.sample(now);
             (self.now, self.agenda.routed_on) = (now, 0);
             self.trace.recording.iter_mut().for_each(|recording| recording.now = now);
         }
