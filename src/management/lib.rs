@@ -6,31 +6,14 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
-mod accounts;
-mod audit;
-mod bindings;
-mod call;
-mod clients;
-mod dead_letters;
-mod exact;
-mod export;
-mod import;
-mod inspect;
-mod jms;
-mod json;
-mod listing;
-mod login;
-mod message;
-mod response;
+mod definitions;
+mod messages;
+mod page;
+mod request;
+mod resources;
 mod routes;
-mod scene;
-mod status;
 #[cfg(test)]
 mod tests;
-mod topology;
-mod traffic;
-mod transfer;
-mod url;
 
 use std::collections::VecDeque;
 
@@ -38,14 +21,14 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_queues::{ConnectionId, Output, Queues, SessionId};
 
-use crate::call::Call;
-pub use crate::jms::scene::jms_scene;
-use crate::login::Caller;
-pub use crate::response::Response;
+use crate::messages::transfer::Transfer;
+pub use crate::page::jms::scene::jms_scene;
+pub use crate::page::scene::scene;
+use crate::request::call::Call;
+use crate::request::login::Caller;
+pub use crate::request::response::Response;
+use crate::request::url::Url;
 use crate::routes::Answer;
-pub use crate::scene::scene;
-use crate::transfer::Transfer;
-use crate::url::Url;
 
 /// The most requests that wait for the journal. Further ones that would change something get 503.
 const WAITING_MAX: usize = 10_000;

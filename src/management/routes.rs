@@ -3,17 +3,18 @@
 use serde_json::{Value as Json, json};
 use tabmq_queues::jms::AddressKind;
 
-use crate::bindings::Ends;
-use crate::call::Call;
-use crate::dead_letters::move_back;
-use crate::inspect::Inspection;
-use crate::message::delivery_json;
-use crate::response::{Reply, Response, not_found};
-use crate::transfer::Transfer;
-use crate::{
-    accounts, audit, bindings, clients, export, import, inspect, jms, listing, scene, status, topology,
-    traffic,
-};
+use crate::definitions::{export, import};
+use crate::messages::dead_letters::move_back;
+use crate::messages::inspect;
+use crate::messages::inspect::Inspection;
+use crate::messages::message::delivery_json;
+use crate::messages::transfer::Transfer;
+use crate::page::{jms, scene, traffic};
+use crate::request::call::Call;
+use crate::request::response::{Reply, Response, not_found};
+use crate::request::{audit, listing};
+use crate::resources::bindings::Ends;
+use crate::resources::{accounts, bindings, clients, status, topology};
 
 pub enum Answer {
     /// Nothing was changed.

@@ -6,10 +6,10 @@ use tabmq_queues::policy::Policy;
 use tabmq_queues::settings::QueueType;
 use tabmq_queues::{Error, ExchangeSpec, ExchangeView, Name, QueueSpec, QueueView, Queues};
 
-use crate::call::Call;
-use crate::json::{Fields, merged, short, table_json};
-use crate::response::{Reply, Response, bad_request, not_found};
-use crate::{clients, status};
+use crate::request::call::Call;
+use crate::request::json::{Fields, merged, short, table_json};
+use crate::request::response::{Reply, Response, bad_request, not_found};
+use crate::resources::{clients, status};
 
 pub fn exchanges(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();

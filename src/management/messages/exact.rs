@@ -10,8 +10,8 @@ use bytes::Bytes;
 use serde_json::{Map, Value as Json, json};
 use tabmq_queues::{Error, Message, MessageId, Properties, Table, Value};
 
-use crate::json::{DEPTH_MAX, Fields, SHORT_BYTES_MAX, invalid, wrong};
-use crate::message::check_properties;
+use crate::messages::message::check_properties;
+use crate::request::json::{DEPTH_MAX, Fields, SHORT_BYTES_MAX, invalid, wrong};
 
 /// `body_bytes` is the size of the whole body, of which the first `shown` bytes are given.
 pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: usize) -> Json {
@@ -55,7 +55,7 @@ pub fn message_of(fields: Fields) -> Result<Message, Error> {
         *text = given.get(name).map(|value| short_of(name, value)).transpose()?;
     }
     check_properties(&properties)?;
-    let exchange = crate::json::short("exchange", fields.text("exchange")?.unwrap_or(""))?.into();
+    let exchange = crate::request::json::short("exchange", fields.text("exchange")?.unwrap_or(""))?.into();
     let routing_key = fields.get("routing_key").map(|key| short_of("routing_key", key)).transpose()?;
     Ok(Message { exchange, routing_key: routing_key.unwrap_or_default(), properties, body })
 }

@@ -3,11 +3,11 @@
 use serde_json::{Value as Json, json};
 use tabmq_queues::{ConnectionId, ConnectionView, ConsumerView, Queues, SessionView, Value};
 
-use crate::call::Call;
-use crate::json::{merged, table_json, text_json};
-use crate::login::allowed;
-use crate::response::{Reply, Response, not_found};
-use crate::status::NODE;
+use crate::request::call::Call;
+use crate::request::json::{merged, table_json, text_json};
+use crate::request::login::allowed;
+use crate::request::response::{Reply, Response, not_found};
+use crate::resources::status::NODE;
 
 const NOT_OWN: &str = "User not authorised to access object";
 

@@ -22,7 +22,7 @@ fn before_death(dead_letter: &Message) -> Option<(&str, Message)> {
     let Value::Table(death) = deaths.first()? else { return None };
     let mut message = dead_letter.clone();
     // Any client can write this header, so its values may be anything.
-    let is_short = |bytes: &[u8]| bytes.len() <= crate::json::SHORT_BYTES_MAX;
+    let is_short = |bytes: &[u8]| bytes.len() <= crate::request::json::SHORT_BYTES_MAX;
     if let Some(exchange) = death.get("exchange").and_then(Value::as_str).filter(|it| is_short(it.as_bytes()))
     {
         message.exchange = exchange.into();

@@ -4,9 +4,9 @@ use serde_json::Value as Json;
 use tabmq_base::sorted::SortedMap;
 use tabmq_queues::{Client, ConnectionId, Error, Name, Queues, SessionId};
 
-use crate::login::{Caller, allowed};
-use crate::response::{Reply, bad_request, missing, not_found};
-use crate::url::Url;
+use crate::request::login::{Caller, allowed};
+use crate::request::response::{Reply, bad_request, missing, not_found};
+use crate::request::url::Url;
 
 /// The largest body of a request, in bytes.
 const BODY_BYTES_MAX: usize = 10_000_000;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::response::{Reply, bad_request, not_found};
+use crate::request::response::{Reply, bad_request, not_found};
 
 /// A request's address after `/api/`, without escapes.
 pub struct Url {

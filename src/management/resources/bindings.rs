@@ -5,10 +5,10 @@ use bytes::Bytes;
 use serde_json::{Value as Json, json};
 use tabmq_queues::{Binding, Destination, Error, Name, Table};
 
-use crate::call::Call;
-use crate::json::{Fields, short, table_json, text_json};
-use crate::response::{Reply, Response, not_found};
-use crate::url::{escaped, unescaped};
+use crate::request::call::Call;
+use crate::request::json::{Fields, short, table_json, text_json};
+use crate::request::response::{Reply, Response, not_found};
+use crate::request::url::{escaped, unescaped};
 
 /// The source and the destination that a path names.
 pub struct Ends<'a> {

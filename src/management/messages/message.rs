@@ -5,7 +5,7 @@ use bytes::Bytes;
 use serde_json::{Value as Json, json};
 use tabmq_queues::{Delivery, Error, Message, Properties};
 
-use crate::json::{Fields, invalid, merged, short, table_json, text_json};
+use crate::request::json::{Fields, invalid, merged, short, table_json, text_json};
 
 /// The most bytes of a message's properties. They must fit into one frame of a consumer, which has 128 KiB by default.
 const PROPERTIES_BYTES_MAX: usize = 128_000;

@@ -9,7 +9,7 @@
 
 use tabmq_queues::{Name, Queues};
 
-use crate::response::{Reply, Response, not_authorised};
+use crate::request::response::{Reply, Response, not_authorised};
 
 pub struct Caller {
     /// `None` for the program that runs the server.

@@ -10,10 +10,11 @@ use tabmq_base::sorted::SortedSet;
 use tabmq_queues::settings::{ExchangeSettings, QueueSettings, Resource};
 use tabmq_queues::{ConnectionId, Destination, Error, Name, Options, Queues, SessionId};
 
-use crate::call::{Call, open_session};
-use crate::json::{Fields, invalid, wrong};
-use crate::response::{Reply, Response, bad_request};
-use crate::{accounts, audit, bindings, topology};
+use crate::request::audit;
+use crate::request::call::{Call, open_session};
+use crate::request::json::{Fields, invalid, wrong};
+use crate::request::response::{Reply, Response, bad_request};
+use crate::resources::{accounts, bindings, topology};
 
 type Load = fn(&mut Import, Fields) -> Result<(), Error>;
 

@@ -12,11 +12,11 @@ use tabmq_queues::{
     Delivery, EntryState, EntryView, Message, MessageId, Name, Output, Queues, SessionId, Value,
 };
 
-use crate::call::Call;
-use crate::dead_letters::{MoveBack, move_back, send_back};
-use crate::exact;
-use crate::json::{Fields, merged, wrong};
-use crate::response::{Reply, Response, bad_request, channel_error, missing, not_found};
+use crate::messages::dead_letters::{MoveBack, move_back, send_back};
+use crate::messages::exact;
+use crate::request::call::Call;
+use crate::request::json::{Fields, merged, wrong};
+use crate::request::response::{Reply, Response, bad_request, channel_error, missing, not_found};
 
 /// The most runs of ready messages, and the most unacknowledged ones, whose ids are listed.
 const RUNS_MAX: usize = 250_000;
@@ -128,7 +128,8 @@ impl Inspection {
             if vhost != VHOST {
                 return Err(bad_request(format!("The destinations of JMS are in the virtual host {VHOST}.")));
             }
-            let to = Address::parse(crate::json::short("destination", destination)?, AddressKind::Queue);
+            let to =
+                Address::parse(crate::request::json::short("destination", destination)?, AddressKind::Queue);
             message.properties.message_id = Some(queues.new_jms_id().into());
             let now = Value::I64(queues.now().0 as i64);
             message.properties.headers.get_or_insert_default().set(fields::TIMESTAMP, now);

@@ -1,4 +1,4 @@
-//! The scene of `crate::scene` in the terms of JMS. A topic stands where an exchange does, and a selector where a key does.
+//! The scene of `crate::page::scene` in the terms of JMS. A topic stands where an exchange does, and a selector where a key does.
 
 use serde_json::{Value as Json, json};
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -6,10 +6,10 @@ use tabmq_queues::jms::{self, Address, AddressKind, VHOST, fields};
 use tabmq_queues::{Destination, EntryView, Name, QueueView, Queues, Table, Value};
 
 use super::{allow, selector_in};
-use crate::call::Call;
-use crate::json::{merged, text_json};
-use crate::response::Reply;
-use crate::scene::{connections, consumer_json, message_json, messages_wanted, queue_json};
+use crate::page::scene::{connections, consumer_json, message_json, messages_wanted, queue_json};
+use crate::request::call::Call;
+use crate::request::json::{merged, text_json};
+use crate::request::response::Reply;
 
 /// The most topics to which one subscription with a wildcard is linked.
 const MATCHES_MAX: usize = 60;

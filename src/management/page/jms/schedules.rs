@@ -4,9 +4,9 @@ use tabmq_queues::jms::{SCHEDULER, SubscriberSpec, VHOST};
 
 use super::allow;
 use super::messages::message_json;
-use crate::call::Call;
-use crate::response::{Reply, Response, not_found};
-use crate::transfer::{List, Transfer, count_wanted};
+use crate::messages::transfer::{List, Transfer, count_wanted};
+use crate::request::call::Call;
+use crate::request::response::{Reply, Response, not_found};
 
 /// The first `count`, in the order in which they were scheduled. A browser reads them, since they may be only in the journal.
 pub fn list(call: &mut Call) -> Reply<Transfer> {

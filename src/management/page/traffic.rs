@@ -7,10 +7,12 @@ use tabmq_queues::traffic::{
 };
 use tabmq_queues::{ConnectionId, MessageId, Name, QueueView, Queues};
 
-use crate::call::Call;
-use crate::json::merged;
-use crate::response::{Reply, missing, not_found};
-use crate::{clients, exact, scene};
+use crate::messages::exact;
+use crate::page::scene;
+use crate::request::call::Call;
+use crate::request::json::merged;
+use crate::request::response::{Reply, missing, not_found};
+use crate::resources::clients;
 
 /// The default of the parameter `count`.
 const COUNT: u64 = 100;

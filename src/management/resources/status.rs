@@ -3,10 +3,10 @@
 use serde_json::{Value as Json, json};
 use tabmq_queues::{Counters, Name, Queues};
 
-use crate::call::Call;
-use crate::json::merged;
-use crate::login::allowed;
-use crate::response::{Reply, Response, not_found};
+use crate::request::call::Call;
+use crate::request::json::merged;
+use crate::request::login::allowed;
+use crate::request::response::{Reply, Response, not_found};
 
 /// The version of RabbitMQ whose API this is. Tools choose their requests by it.
 pub const VERSION: &str = "4.2.5";

@@ -7,8 +7,8 @@ use regex_lite::RegexBuilder;
 use serde_json::{Value as Json, json};
 use tabmq_base::sorted::sort_short;
 
-use crate::response::{Reply, Response, bad_request};
-use crate::url::Url;
+use crate::request::response::{Reply, Response, bad_request};
+use crate::request::url::Url;
 
 const PAGE_SIZE: usize = 100;
 const PAGE_SIZE_MAX: usize = 500;

@@ -3,11 +3,11 @@
 use serde_json::{Value as Json, json};
 use tabmq_queues::{Destination, QueueView};
 
-use crate::call::Call;
-use crate::json::merged;
-use crate::response::{Reply, bad_request};
-use crate::status::{NODE, VERSION};
-use crate::{accounts, bindings, topology};
+use crate::request::call::Call;
+use crate::request::json::merged;
+use crate::request::response::{Reply, bad_request};
+use crate::resources::status::{NODE, VERSION};
+use crate::resources::{accounts, bindings, topology};
 
 /// Of all virtual hosts, or of one. Then the items don't name it, so that they can be loaded into another.
 pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {

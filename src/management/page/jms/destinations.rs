@@ -3,8 +3,8 @@
 use tabmq_queues::jms::{Address, AddressKind, VHOST};
 
 use super::allow;
-use crate::call::Call;
-use crate::response::{Reply, Response, bad_request, not_found};
+use crate::request::call::Call;
+use crate::request::response::{Reply, Response, bad_request, not_found};
 
 pub fn put(call: &mut Call, kind: AddressKind, name: &str) -> Reply {
     allow(call)?;

@@ -6,12 +6,12 @@ use tabmq_queues::Delivery;
 use tabmq_queues::jms::{Address, VHOST, fields};
 
 use super::allow;
-use crate::call::Call;
-use crate::dead_letters::{died_in, send_back};
-use crate::json::{merged, table_json, text_json};
-use crate::message::{Format, payload_json};
-use crate::response::Reply;
-use crate::transfer::Transfer;
+use crate::messages::dead_letters::{died_in, send_back};
+use crate::messages::message::{Format, payload_json};
+use crate::messages::transfer::Transfer;
+use crate::request::call::Call;
+use crate::request::json::{merged, table_json, text_json};
+use crate::request::response::Reply;
 
 pub fn browse(call: &mut Call, queue: &str) -> Reply<Transfer> {
     allow(call)?;

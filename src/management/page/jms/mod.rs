@@ -8,8 +8,8 @@ pub mod schedules;
 use tabmq_queues::Table;
 use tabmq_queues::jms::{SELECTOR, VHOST};
 
-use crate::call::Call;
-use crate::response::Reply;
+use crate::request::call::Call;
+use crate::request::response::Reply;
 
 fn allow(call: &Call) -> Reply<()> {
     call.administrator()?;

@@ -6,10 +6,10 @@ use tabmq_queues::jms::{self, Address, AddressKind};
 use tabmq_queues::settings::{ExchangeSettings, Overflow, Resource};
 use tabmq_queues::{ConsumerView, EntryState, EntryView, QueueSettings, QueueView, Queues, Value};
 
-use crate::call::Call;
-use crate::json::{table_json, text_json};
-use crate::response::Reply;
-use crate::{bindings, clients};
+use crate::request::call::Call;
+use crate::request::json::{table_json, text_json};
+use crate::request::response::Reply;
+use crate::resources::{bindings, clients};
 
 /// The default of the parameter `messages`, and its largest value.
 const MESSAGES: u64 = 12;

@@ -6,11 +6,11 @@ use tabmq_queues::access::{Access, Hashing, Permission, User};
 use tabmq_queues::policy::Policy;
 use tabmq_queues::{Error, Name, Queues, VhostSpec};
 
-use crate::call::Call;
-use crate::json::{Fields, invalid, merged, short, table_json};
-use crate::login::allowed;
-use crate::response::{Reply, Response, bad_request, missing, not_found};
-use crate::status;
+use crate::request::call::Call;
+use crate::request::json::{Fields, invalid, merged, short, table_json};
+use crate::request::login::allowed;
+use crate::request::response::{Reply, Response, bad_request, missing, not_found};
+use crate::resources::status;
 
 const SHA256: &str = "rabbit_password_hashing_sha256";
 const SHA512: &str = "rabbit_password_hashing_sha512";

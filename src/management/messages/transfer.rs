@@ -7,12 +7,12 @@ use serde_json::{Value as Json, json};
 use tabmq_queues::access::Access;
 use tabmq_queues::{Delivery, DeliveryId, Name, Outcome, Output, Queues, SessionId};
 
-use crate::call::Call;
-use crate::dead_letters::MoveBack;
-use crate::inspect::Inspection;
-use crate::json::Fields;
-use crate::message::{Format, delivery_json, message_of};
-use crate::response::{Reply, Response, bad_request, channel_error, missing, not_found};
+use crate::messages::dead_letters::MoveBack;
+use crate::messages::inspect::Inspection;
+use crate::messages::message::{Format, delivery_json, message_of};
+use crate::request::call::Call;
+use crate::request::json::Fields;
+use crate::request::response::{Reply, Response, bad_request, channel_error, missing, not_found};
 
 /// A response takes no further message once it has this many bytes.
 const RESPONSE_BYTES_MAX: usize = 32 << 20;

@@ -1,0 +1,4 @@
+//! RabbitMQ's definitions.json.
+
+pub mod export;
+pub mod import;

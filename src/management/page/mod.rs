@@ -1,0 +1,5 @@
+//! The additions below `/api/tabmq/` that draw tabmq's page.
+
+pub mod jms;
+pub mod scene;
+pub mod traffic;

@@ -1,0 +1,7 @@
+//! RabbitMQ's endpoints for what a server has: accounts, topology, clients and its own status.
+
+pub mod accounts;
+pub mod bindings;
+pub mod clients;
+pub mod status;
+pub mod topology;
