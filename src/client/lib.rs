@@ -9,6 +9,7 @@
 
 mod admin;
 mod assignor;
+mod broker_watch;
 mod closing;
 mod consumer;
 mod coordinator;
@@ -36,6 +37,7 @@ pub use admin::{
     TransactionFilter,
 };
 pub use assignor::{Assignor, Strategy};
+pub use broker_watch::BrokerWatch;
 pub use consumer::{Consumer, ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply, GroupProtocol};
 pub use copier::{Copier, CopierCall, CopierReply, ReadBatches};
 pub use fetcher::{EARLIEST, FetchedBatch, LATEST};

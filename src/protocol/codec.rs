@@ -157,6 +157,18 @@ impl Codec {
         Codec { is_request: true, ..Codec::new(Io::Read(bytes), version, flexible_since) }.rest_after(message)
     }
 
+    /// Reads the first fields of a message, which `start` lists. The others need not be in `bytes`.
+    pub(super) fn read_start(
+        bytes: Bytes,
+        version: i16,
+        flexible_since: i16,
+        start: impl FnOnce(&mut Codec),
+    ) -> Result<(), &'static str> {
+        let mut codec = Codec::new(Io::Read(bytes), version, flexible_since);
+        start(&mut codec);
+        codec.error.map_or(Ok(()), Err)
+    }
+
     fn rest_after(mut self, message: &mut dyn Record) -> Result<Bytes, &'static str> {
         self.record(message);
         match (self.error, self.io) {

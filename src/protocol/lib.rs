@@ -36,6 +36,6 @@ pub use codec::Message;
 pub use error::ErrorCode;
 pub use str_bytes::StrBytes;
 pub use wire::{
-    DecodeError, RequestFrame, Wire, decode_numbered, decode_request, decode_response, encode_numbered,
-    encode_request, encode_response,
+    DecodeError, RequestFrame, Wire, decode_metadata_brokers, decode_numbered, decode_request,
+    decode_response, encode_numbered, encode_request, encode_response,
 };

@@ -5,6 +5,7 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use super::StrBytes;
 use super::api::{ApiKey, ApiList, Request, Response, supported_versions};
 use super::codec::{Codec, Message, Record};
+use super::messages::metadata_response::{MetadataResponse, MetadataResponseBroker};
 use super::messages::{RequestHeader, ResponseHeader};
 
 /// Why a frame could not be decoded.
@@ -121,6 +122,22 @@ pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
 pub fn decode_response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, Response), DecodeError> {
     let mut response = Response::blank(key);
     Ok((read_response(key, version, frame, response.message())?, response))
+}
+
+/// Reads the brokers from the start of a Metadata response (without its length prefix). The topics, which follow them
+/// and can be large, may be cut off.
+pub fn decode_metadata_brokers(
+    version: i16,
+    start: Bytes,
+) -> Result<Vec<MetadataResponseBroker>, DecodeError> {
+    let rest = Codec::read(start, &mut ResponseHeader::default(), 0, i16::MAX).map_err(malformed)?;
+    let body = after_tags(rest, version >= MetadataResponse::FLEXIBLE)?;
+    let mut response = MetadataResponse::default();
+    let read = Codec::read_start(body, version, MetadataResponse::FLEXIBLE, |codec| {
+        codec.field(3, i16::MAX, &mut response.throttle_time_ms);
+        codec.field(0, i16::MAX, &mut response.brokers);
+    });
+    read.map(|()| response.brokers).map_err(malformed)
 }
 
 /// Writes a request as a whole frame, length prefix included. Leaves out fields that `version` does not have. Fails only if

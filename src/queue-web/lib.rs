@@ -15,6 +15,7 @@ use tabmq_management::Request;
 use tabmq_queue_server::{Input, Options, Output, PortUsers, ProtocolKind, Server, SocketId};
 
 pub use sink::Sink;
+pub use tabmq_sasl_web::SaslLoginHost;
 
 /// Lets a panic throw its message. The instance is of no use afterwards.
 #[wasm_bindgen(js_name = throwPanics)]

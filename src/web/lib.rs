@@ -6,6 +6,7 @@
 mod admin;
 mod args;
 mod batch_view;
+mod broker_watch;
 mod client;
 mod clock;
 mod host;
@@ -20,9 +21,11 @@ mod transport;
 
 pub use admin::AdminHost;
 pub use batch_view::{decode_batches, inspect_batch};
+pub use broker_watch::BrokerWatchHost;
 pub use client::{ConsumerHost, ProducerHost, partition_of};
 pub use host::BrokerHost;
 pub use indexed_db as storage;
 pub use indexed_db::keeps_what_workers_leave;
 pub use share::ShareConsumerHost;
+pub use tabmq_sasl_web::SaslLoginHost;
 pub use topic_files::{CopierHost, FilesReader, PartitionExport};

@@ -4,7 +4,7 @@ import { createHmac, pbkdf2Sync } from 'node:crypto'
 import { test } from 'node:test'
 import { connectKafka } from '../../../dist/sdk/node.js'
 import { ALICE, pipe, reach } from '../../support/logins.mjs'
-import { open } from '../../support/node.mjs'
+import { freePorts, open, until } from '../../support/node.mjs'
 import { pass, serving } from '../../support/proxy.mjs'
 
 const [SASL_HANDSHAKE, SASL_AUTHENTICATE] = [17, 36]
@@ -18,18 +18,31 @@ function int(width, number) {
   return bytes
 }
 
-/** The body of a SaslAuthenticate response. @param {string} token */
-const accepted = (token) => [int(2, 0), int(2, -1), int(4, token.length), Buffer.from(token), Buffer.alloc(8)]
+/** The body of a SaslAuthenticate response. @param {string} token @param {number} sessionMs */
+const accepted = (token, sessionMs) => [
+  int(2, 0),
+  int(2, -1),
+  int(4, token.length),
+  Buffer.from(token),
+  int(4, 0),
+  int(4, sessionMs),
+]
 
 /**
  * Serves SCRAM-SHA-256 for ALICE, and writes each response byte by byte.
  * @param {import('node:test').TestContext} t @param {string} broker
- * @param {{ handshake?: Buffer[], first?: (right: string) => string, final?: (right: string) => string }} [lies]
+ * @param {{ handshake?: Buffer[], first?: (right: string) => string, final?: (right: string) => string,
+ *   sessionMs?: number }} [lies]
  */
-async function falseBroker(t, broker, { handshake = [int(2, 0), int(4, 0)], first = String, final = String } = {}) {
+async function falseBroker(
+  t,
+  broker,
+  { handshake = [int(2, 0), int(4, 0)], first = String, final = String, sessionMs = 0 } = {},
+) {
   /** @type {string[]} */ const tokens = []
-  let passed = 0
+  let [passed, connections] = [0, 0]
   const address = await serving(t, (socket) => {
+    connections++
     let signed = ''
     /** @param {string} token */
     const reply = (token) => {
@@ -45,17 +58,19 @@ async function falseBroker(t, broker, { handshake = [int(2, 0), int(4, 0)], firs
     }
     const passes = (/** @type {number} */ api, /** @type {Buffer} */ request) => {
       if (api !== SASL_HANDSHAKE && api !== SASL_AUTHENTICATE) return ++passed > 0
-      const body = api === SASL_HANDSHAKE ? handshake : accepted(reply(request.subarray(18).toString()))
+      const body = api === SASL_HANDSHAKE ? handshake : accepted(reply(request.subarray(18).toString()), sessionMs)
       const response = Buffer.concat([request.subarray(8, 12), ...body])
+      const frame = Buffer.concat([int(4, response.length), response])
+      // In a renewal, a response of the real broker could come between the bytes.
+      const pieces = sessionMs ? [frame] : [...frame].map((byte) => Buffer.of(byte))
       void (async () => {
-        for (const byte of Buffer.concat([int(4, response.length), response]))
-          await new Promise((resolve) => socket.write(Buffer.of(byte), () => setImmediate(resolve)))
+        for (const piece of pieces) await new Promise((resolve) => socket.write(piece, () => setImmediate(resolve)))
       })()
       return false
     }
     pass(socket, broker, { passes })
   })
-  return { address, tokens, passed: () => passed }
+  return { address, tokens, passed: () => passed, connections: () => connections }
 }
 
 test('the client trusts only a broker that knows the password', async (t) => {
@@ -94,6 +109,21 @@ test('a user name is escaped, and each login has its own nonce', async (t) => {
   const firsts = tokens.filter((token) => token.startsWith('n,,n=a=3Db=2Cc,r='))
   assert.ok(firsts.length >= 2)
   assert.equal(new Set(firsts).size, firsts.length)
+})
+
+test('a limited session is renewed on the same connection, and the password is salted once', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const port = await freePorts(1)
+  const limited = await falseBroker(t, `127.0.0.1:${port}`, { sessionMs: 1 })
+  await cluster.listen({ port, advertise: limited.address })
+  const derivations = t.mock.method(crypto.subtle, 'deriveBits')
+  const admin = (await reach(t, { brokers: [limited.address], sasl })).admin()
+  await until('there are more logins than connections', async () => {
+    assert.deepEqual(await admin.listTopics(), [])
+    return limited.tokens.length / 2 > limited.connections()
+  })
+  assert.ok(limited.connections() > 1)
+  assert.equal(derivations.mock.callCount(), 1)
 })
 
 test('wrong options and flags are refused without showing the password', async (t) => {

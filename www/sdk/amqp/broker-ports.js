@@ -1,8 +1,10 @@
 // The queue server's connections to brokers, in its worker: a MessagePort to a broker's worker, or a TCP socket. The
 // host only passes a port to its broker, and reports when that broker has ended. With the broker's acceptor, the
 // worker passes the port itself.
+import { SaslLoginHost } from '../queues.js'
 import { addressOf, countGarbage, postBytes } from '../base/index.js'
 import { tcp } from '../platform/index.js'
+import { credentialsOf, loggingIn } from '../sasl/index.js'
 
 export class BrokerPorts {
   /** True once the server has run. From then on it waits for brokers that can't be reached. */
@@ -18,6 +20,7 @@ export class BrokerPorts {
   #acceptors = new Map()
   #servers
   #route
+  #credentials
   #take
   #post
   #unreachable
@@ -30,7 +33,8 @@ export class BrokerPorts {
    */
   constructor(journal, take, post, unreachable) {
     this.#servers = journal.servers
-    this.#route = journal.tcp && tcp(journal.servers, journal.tcp.ssl, journal.tcp.sasl)
+    this.#route = journal.tcp && tcp(journal.servers, journal.tcp.ssl)
+    this.#credentials = journal.tcp?.sasl && credentialsOf(journal.tcp.sasl)
     this.#take = take
     this.#post = post
     this.#unreachable = unreachable
@@ -41,7 +45,9 @@ export class BrokerPorts {
     const acceptor = this.#acceptors.get(host)
     if (acceptor && !acceptor.port) return this.#take((server, now) => server.brokerClosed(now, conn))
     const told = (/** @type {string | null} */ reason) => this.#told(addressOf(host, port), reason)
-    const end = this.#route?.connect(host, port, told) ?? this.#channel(conn, host, port)
+    let end = this.#route?.connect(host, port, told) ?? this.#channel(conn, host, port)
+    // A refusal is reported as the reason why the broker can't be reached.
+    if (this.#credentials) end = loggingIn(SaslLoginHost, end, this.#credentials, ({ message }) => told(message))
     this.#ports.set(conn, end)
     end.onmessage = ({ data }) => {
       if (data === null) return this.closed(conn)

@@ -11,7 +11,7 @@ import {
   unproxied,
   whole,
 } from '../base/index.js'
-import { mechanismOf } from '../sasl/index.js'
+import { credentialsOf } from '../sasl/index.js'
 
 /** The most characters of a request's body, and of definitions. */
 const BODY_LENGTH_MAX = 32 << 20
@@ -68,7 +68,7 @@ export function lateOptions(first, later) {
 export function checkJournalOptions(given) {
   const { journal: addresses, ssl: tls, sasl, ...rest } = check(given, { journal, ssl, sasl: anything, ...COMMON })
   // The worker would find a wrong option too late.
-  if (sasl) mechanismOf(sasl)
+  if (sasl) credentialsOf(sasl)
   return { journal: unproxied({ servers: serversOf(addresses), tcp: { ssl: tls, sasl } }), options: checkOptions(rest) }
 }
 

@@ -148,10 +148,10 @@ export async function serveUi() {
 
 /**
  * How clients reach brokers over TCP, in Node.
- * @param {any} _brokers @param {any} _tls @param {import('../index.js').SaslOptions} [_sasl]
+ * @param {any} _brokers @param {any} _tls
  * @returns {import('../remote/remote-kafka.js').Route}
  */
-export function tcp(_brokers, _tls, _sasl) {
+export function tcp(_brokers, _tls) {
   throw new TabmqOptionError(
     'url',
     'is required in a page, which has no TCP: run npx tabmq pipe --to HOST:PORT, and pass the address that it prints',

@@ -1,5 +1,6 @@
 // What happens on the first connections to a cluster. If it can't be used, that tells a slow link from a broker that wants
 // TLS or a password, and from a server that is no broker.
+import { SaslLoginHost } from '../tabmq.js'
 import { clientPort } from '../net/index.js'
 import { loggingIn } from '../sasl/index.js'
 
@@ -52,6 +53,6 @@ export class FirstContact {
  * @param {MessagePort} port @param {(mechanisms: string[]) => void} offers
  */
 export function askMechanisms(port, offers) {
-  const asking = loggingIn(port, { name: '', logIn: async () => {} }, (_, offered) => offered && offers(offered))
+  const asking = loggingIn(SaslLoginHost, port, null, (_, offered) => offered && offers(offered))
   return () => asking.postMessage(null)
 }

@@ -1,5 +1,6 @@
 // Clients of a Kafka cluster that tabmq does not run. Node connects to it over TCP (node/ports/tcp.js). A page can't, so it
 // needs `npx tabmq pipe` (pipe.js).
+import { SaslLoginHost } from '../tabmq.js'
 import {
   DAY_MS,
   KafkaJSConnectionError,
@@ -11,7 +12,7 @@ import {
   placeAt,
 } from '../base/index.js'
 import { asking, closingForMany, openModule, tcp } from '../platform/index.js'
-import { loggingIn, mechanismOf } from '../sasl/index.js'
+import { credentialsOf, loggingIn } from '../sasl/index.js'
 import { BatchReader, Handlers, Kafka, lend } from '../kafka/index.js'
 import { exportTopic, importTopic } from '../files/index.js'
 import { FirstContact, USE_SASL, askMechanisms } from './connection-probe.js'
@@ -39,7 +40,7 @@ export async function connectKafka(given) {
     if (brokers !== undefined) throw new TabmqOptionError('brokers', 'is of no use with url: npx tabmq pipe knows them')
     if (ssl) throw new TabmqOptionError('ssl', 'is of no use with url: start npx tabmq pipe with --tls')
   } else if (brokers !== undefined) checkBrokers(brokers)
-  const mechanism = sasl ? mechanismOf(sasl) : undefined
+  const credentials = sasl ? credentialsOf(sasl) : undefined
   const closing = closingForMany()
   /** Another attempt would be refused, too, so all clients end with this error. @param {Error} error */
   const refused = (error) => {
@@ -61,7 +62,7 @@ export async function connectKafka(given) {
       const { kafka, end } = await reach(route, servers, closing.signal, options, {
         mustAnswer: !own,
         usesTls: Boolean(ssl),
-        logIn: mechanism && ((port) => loggingIn(port, mechanism, refused)),
+        logIn: credentials && ((port) => loggingIn(SaslLoginHost, port, credentials, refused)),
       })
       return Object.assign(kafka, clusterCalls(end, module, options), {
         close,

@@ -1,5 +1,5 @@
 // The flags with which a command logs in to a Kafka cluster.
-import { mechanismOf } from '../../sasl/index.js'
+import { credentialsOf } from '../../sasl/index.js'
 import { refuse } from './arguments.js'
 
 /**
@@ -18,7 +18,7 @@ export function saslOf(user, mechanism, prefix = '') {
     refuse(`--${prefix}user: must be NAME:PASSWORD, or NAME with the password in ${variable}`, 2)
   const sasl = { mechanism: mechanism ?? 'scram-sha-256', username, password }
   try {
-    mechanismOf(sasl)
+    credentialsOf(sasl)
   } catch (error) {
     refuse(error.message.replace('sasl.mechanism', `--${prefix}mechanism`).replace('sasl.', `--${prefix}user: the `), 2)
   }

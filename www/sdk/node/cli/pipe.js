@@ -1,11 +1,12 @@
 // `npx tabmq pipe`: pages reach a Kafka cluster. For each connection that a client in a page wants (remote/pipe.js),
 // this process opens a TCP connection, and passes the bytes on.
 import { connectKafka } from '../../index.js'
+import { BrokerWatchHost, SaslLoginHost } from '../../tabmq.js'
 import { PORT_MAX, addressOf, placeAt } from '../../base/index.js'
+import { openModule } from '../../platform/index.js'
 import { AHEAD_BYTES, Tunnel, VERSION } from '../../net/index.js'
-import { loggingIn, mechanismOf } from '../../sasl/index.js'
+import { credentialsOf, loggingIn } from '../../sasl/index.js'
 import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
-import { watchBrokerNames } from './broker-names.js'
 import { Entrance } from '../ports/page/entrance.js'
 import { isLoopback } from '../ports/hosts.js'
 import { saslOf } from './login-flags.js'
@@ -64,7 +65,9 @@ export async function run(args) {
     if (values.ui) refuse(`--ui: ${wants}. Add --user`, 1)
     console.error(`tabmq: warning: ${wants}. Without --user, each page must pass sasl to connectKafka`)
   })
-  const pipes = new Pipes(reach, { servers, tls }, sasl && mechanismOf(sasl))
+  // This bundle has its own copy of the glue code.
+  if (sasl || !reach.canAsk) await openModule()
+  const pipes = new Pipes(reach, { servers, tls }, sasl && credentialsOf(sasl))
   const entrance = new Entrance({
     command: 'pipe',
     host,
@@ -133,16 +136,16 @@ class Reach {
 class Pipes {
   #reach
   #cluster
-  #mechanism
+  #credentials
   #count = 0
   /** Addresses that can't be reached, and were reported. @type {Set<string>} */ #troubles = new Set()
 
   /**
    * @param {Reach} reach @param {{ servers: string[], tls: boolean }} cluster
-   * @param {import('../../sasl/mechanisms.js').Mechanism | undefined} mechanism of the command's login
+   * @param {import('../../sasl/credentials.js').Credentials | undefined} credentials of the command's login
    */
-  constructor(reach, cluster, mechanism) {
-    this.#mechanism = mechanism
+  constructor(reach, cluster, credentials) {
+    this.#credentials = credentials
     this.#reach = reach
     this.#cluster = cluster
   }
@@ -197,17 +200,25 @@ class Pipes {
     })
     socket.on('close', () => this.#count--)
     let broker = portOver(socket, { reports: true })
-    if (this.#mechanism && !hasLogin)
-      broker = loggingIn(broker, this.#mechanism, ({ message }) => {
+    if (this.#credentials && !hasLogin)
+      broker = loggingIn(SaslLoginHost, broker, this.#credentials, ({ message }) => {
         this.#report(address, message)
         tell(message, true)
       })
-    const names = this.#reach.canAsk ? null : watchBrokerNames((addresses) => (this.#reach.named = addresses))
+    let watch = this.#reach.canAsk ? null : new BrokerWatchHost()
+    const endWatch = () => {
+      watch?.free()
+      watch = null
+    }
+    socket.on('close', endWatch)
     /** The page's bytes that the broker has not taken yet. */
     let ahead = 0
     broker.onmessage = ({ data }) => {
       if (typeof data === 'number') ahead -= data
-      else if (data) names?.received(new Uint8Array(data))
+      else if (data) {
+        const named = watch?.received(new Uint8Array(data))
+        if (named) this.#reach.named = named.map((place) => addressOf(...place))
+      }
       line.postMessage(data)
     }
     line.onmessage = ({ data }) => {
@@ -215,7 +226,7 @@ class Pipes {
         ahead += data.byteLength
         // Pages of tabmq never send so much before the broker has taken it.
         if (ahead > AHEAD_BYTES) return void socket.destroy()
-        names?.sent(new Uint8Array(data))
+        if (watch && !watch.sent(new Uint8Array(data))) endWatch()
       }
       broker.postMessage(data)
     }

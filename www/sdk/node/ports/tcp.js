@@ -3,7 +3,6 @@ import { connect, isIP } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { TabmqOptionError, addressOf } from '../../base/index.js'
 import { clientPort } from '../../net/index.js'
-import { loggingIn, mechanismOf } from '../../sasl/index.js'
 import { splice } from './splice.js'
 
 /**
@@ -64,19 +63,16 @@ export function portOver(socket, how) {
 /**
  * How the clients of this process reach brokers.
  * @param {string[] | undefined} servers @param {Tls} tls
- * @param {import('../../index.js').SaslOptions} [sasl] a refusal of it is reported as the reason why the broker can't be reached
  * @returns {import('../../remote/remote-kafka.js').Route}
  */
-export function tcp(servers, tls, sasl) {
+export function tcp(servers, tls) {
   if (!servers) throw new TabmqOptionError('brokers', "is required, such as ['localhost:9092']")
-  const mechanism = sasl && mechanismOf(sasl)
   return {
     connect(host, port, told) {
       const socket = socketTo(host, port, { servers, tls }, told)
       // Clients keep the process alive while they wait: see stayAlive in platform.js.
       socket.unref()
-      const broker = portOver(socket, { reports: false })
-      return mechanism ? loggingIn(broker, mechanism, ({ message }) => told(message)) : broker
+      return portOver(socket, { reports: false })
     },
     close() {},
   }
