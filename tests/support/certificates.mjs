@@ -6,16 +6,18 @@ import { join } from 'node:path'
 import { defer } from './defer.mjs'
 
 const REQUEST =
-  'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -out - -days 2 -subj /CN=localhost ' +
-  '-addext subjectAltName=DNS:localhost,IP:127.0.0.1'
+  'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -out - -days 2 -subj /CN=localhost'
 
 /**
  * A self-signed certificate for localhost and 127.0.0.1 and its key, as PEM texts and as files that last until the end
  * of the test. A client trusts it with `ca: cert`.
- * @param {import('node:test').TestContext} t
+ * @param {import('node:test').TestContext} t @param {string} [names] other ones, as in 'DNS:localhost'
  */
-export async function certificate(t) {
-  const printed = execFileSync('openssl', REQUEST.split(' '), { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
+export async function certificate(t, names) {
+  // Without a DNS name, clients would accept the common name.
+  const request = names ? REQUEST.replace('localhost', 'tabmq-test') : REQUEST
+  const args = [...request.split(' '), '-addext', `subjectAltName=${names ?? 'DNS:localhost,IP:127.0.0.1'}`]
+  const printed = execFileSync('openssl', args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
   const [key, cert] = [...printed.matchAll(/-----BEGIN [^]*?-----END .*?-----/g)].map(([block]) => `${block}\n`)
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-tls-'))
   defer(t, () => rm(folder, { recursive: true }))

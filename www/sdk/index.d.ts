@@ -151,6 +151,20 @@ export interface Fault {
   loseResponse?: boolean
 }
 
+export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL'
+
+/** A port on each broker. A client that connects through a listener is sent to the same listener of the other brokers. */
+export interface ListenerOptions {
+  /** Its key in the result's `listeners`. Default: the protocol. */
+  name?: string
+  /** SASL needs `users`, and SSL needs `tls`. Default: the name if that is a protocol, or else what `users` and `tls` offer. */
+  protocol?: SecurityProtocol
+  /** The port of broker 1, where further brokers get the next ones, or a list with one for each broker. Default 0: free ports. */
+  port?: number | number[]
+  /** As in `ListenOptions`. Default: the address that the client has used. */
+  advertise?: string | string[]
+}
+
 export interface ListenOptions {
   /** The port of broker 1; broker 2 gets the next one, and so on. Default 0: any free ports. */
   port?: number
@@ -164,9 +178,14 @@ export interface ListenOptions {
    * ports), or a list with one for each broker. Default: from the config `advertised.listeners`.
    */
   advertise?: string | string[]
-  /** The password of each user. All ports then ask for a login: see LOGINS.md. */
+  /**
+   * Up to 16 listeners, in place of `port` and `advertise`. Default: those of the configs `listeners`,
+   * `advertised.listeners` and `listener.security.protocol.map`, or else one.
+   */
+  listeners?: ListenerOptions[]
+  /** The password of each user. All ports then ask for a login, except listeners without SASL: see LOGINS.md. */
   users?: Record<string, string>
-  /** A certificate and its key, in PEM. All ports then speak TLS. */
+  /** A certificate and its key, in PEM. All ports then speak TLS, except listeners without SSL. */
   tls?: { cert: string | Uint8Array; key: string | Uint8Array }
   /**
    * A port for RabbitMQ's clients, on `host`; 0: a free one. This starts the queue server of 'tabmq/amqp', which has the
@@ -189,8 +208,12 @@ export interface ListenOptions {
   definitions?: object | string
 }
 
-/** The addresses of the brokers, and the URLs of the queue server's ports that were asked for. */
+/** The addresses of the brokers on the first listener, and the URLs of the queue server's ports that were asked for. */
 export type Addresses = string[] & {
+  /** The addresses of the brokers on each listener, by its name. Only `listen` sets it. */
+  listeners?: Record<string, string[]>
+  /** The protocol of each listener, by its name. Only `listen` sets it. */
+  protocols?: Record<string, SecurityProtocol>
   /** Such as 'amqp://127.0.0.1:5672'. */
   amqpUrl?: string
   /** Such as 'http://127.0.0.1:15672'. */

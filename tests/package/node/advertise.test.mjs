@@ -3,25 +3,11 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { TabmqOptionError } from '../../../dist/sdk/node.js'
+import { toldAt } from '../../support/listeners.mjs'
 import { PATIENT, defer, freePorts, kafkajs, open, socketTo, until } from '../../support/node.mjs'
 import { test } from '../../support/tiers.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
-
-/** The addresses in a broker's Metadata 0, by id. The test connects to none of them. @param {string} address */
-async function toldAt(address) {
-  const socket = socketTo(address)
-  socket.write(Buffer.from('0000000e' + '0003' + '0000' + '00000001' + '0000' + '00000000', 'hex'))
-  const [bytes] = await once(socket, 'data')
-  socket.destroy()
-  const told = []
-  for (let left = bytes.readInt32BE(8), at = 12; left > 0; left--) {
-    const end = at + 6 + bytes.readInt16BE(at + 4)
-    told[bytes.readInt32BE(at) - 1] = `${bytes.toString('utf8', at + 6, end)}:${bytes.readInt32BE(end)}`
-    at = end + 4
-  }
-  return told
-}
 
 /** A proxy that counts its clients' bytes. @param {TestContext} t @param {() => string} target */
 async function proxyTo(t, target) {

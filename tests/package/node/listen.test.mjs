@@ -6,6 +6,7 @@ import { connect, createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { promisify } from 'node:util'
 import { createCluster } from '../../../dist/sdk/node.js'
+import { knock } from '../../support/listeners.mjs'
 import { PATIENT, defer, fromRoot, kafkajs, open, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
@@ -13,19 +14,6 @@ import { test, testMore } from '../../support/tiers.mjs'
 function socketTo(address) {
   const [host, port] = address.split(':')
   return connect({ host, port: Number(port) })
-}
-
-/** Resolves with 'connected', or with the error's code. @param {string} address */
-async function knock(address) {
-  const socket = socketTo(address)
-  try {
-    await once(socket, 'connect')
-    return 'connected'
-  } catch (error) {
-    return error.code
-  } finally {
-    socket.destroy()
-  }
 }
 
 /** A request frame with an empty client id. @param {number} key @param {number} version @param {Buffer} body */

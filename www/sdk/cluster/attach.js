@@ -1,7 +1,7 @@
 // Kafka clients outside the browser reach this page's brokers through `npx tabmq attach`. The command has the TCP ports
 // (node/ports/kafka/gate.js); this page tells it which to open, and passes its connections to the brokers.
 import { KafkaJSConnectionError, TabmqListenError, TabmqStartError, coded } from '../base/index.js'
-import { Listening, dial, relay } from '../net/index.js'
+import { Listening, consecutivePorts, dial, relay } from '../net/index.js'
 
 /**
  * Opens a port for each broker. Resolves when all are open.
@@ -89,7 +89,8 @@ export async function attach(door, url, detached) {
     return gate
   }
 
-  const listening = new Listening(door, hello.port, hello.host, newGate)
+  const plan = { host: hello.host, portOf: consecutivePorts(hello.port), advertisedOf: () => ({}) }
+  const listening = new Listening(door, plan, newGate)
   const over = () => hangUp(door.closed.reason)
   door.closed.addEventListener('abort', over)
   try {

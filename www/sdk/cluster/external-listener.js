@@ -1,4 +1,4 @@
-// The cluster's one listener for Kafka clients outside this process: `listen` in Node, or `attach` in a page.
+// The cluster's ports for Kafka clients outside this process: `listen` in Node, or `attach` in a page.
 import { KafkaJSNonRetriableError, because } from '../base/index.js'
 import { listen } from '../platform/index.js'
 import { attach } from './attach.js'
@@ -9,8 +9,12 @@ import { HOST_PREFIX, PORT } from './connections.js'
  * @typedef {() => Promise<{ module: typeof import('../amqp.js'), tab: import('../index.js').Cluster }>} LoadQueues
  */
 
+/**
+ * @typedef {{ addresses(): string[], settled(): Promise<void>, reset?(): Promise<void> }} OpenPorts
+ */
+
 export class ExternalListener {
-  /** Set by `listen` and `attach`. @type {Promise<import('../net/listeners.js').Listening> | null} */ #listening = null
+  /** Set by `listen` and `attach`. @type {Promise<OpenPorts> | null} */ #listening = null
   /** Ends what `attach` has begun. */
   #detach = () => {}
   #workers
@@ -39,7 +43,7 @@ export class ExternalListener {
 
   /** Gives the ports the users that `listen` has named. */
   async reset() {
-    await (await this.#listening?.catch(() => null))?.reset()
+    await (await this.#listening?.catch(() => null))?.reset?.()
   }
 
   /** @param {unknown} options */
@@ -75,7 +79,7 @@ export class ExternalListener {
       watch: (listener) => this.#feed.watch(listener),
       accept: (id, from, reached) => this.#workers.connect(HOST_PREFIX + id, PORT, { from, reached }),
       addAcceptor: (id, port) => this.#workers.addAcceptor(id, port),
-      advertise: (ports, hosts) => this.#workers.advertise(ports, hosts),
+      advertise: (ports, hosts, listener) => void (listener || this.#workers.advertise(ports, hosts)),
       config: this.#config,
       closed: this.#closed,
       loadQueues: this.#loadQueues,
@@ -84,7 +88,7 @@ export class ExternalListener {
 
   /**
    * Resolves with the addresses when the ports are open.
-   * @param {Promise<import('../net/listeners.js').Listening>} opening
+   * @param {Promise<OpenPorts>} opening
    */
   async #open(opening) {
     this.#listening = opening

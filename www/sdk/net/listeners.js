@@ -17,8 +17,8 @@ const PORT_WAIT_MS = 2000
  * @property {(id: number, client: string, reached: string) => MessagePort} accept as `connect` of Gate
  * @property {(id: number, port: MessagePort) => void} addAcceptor gives a broker its end of an acceptor
  *   (node/ports/acceptors.js), now or when it starts
- * @property {(ports: [number, number][], hosts: [number, string][]) => void} advertise tells the brokers the port of
- *   each broker, and the host of those that advertise one
+ * @property {(ports: [number, number][], hosts: [number, string][], listener?: number) => void} advertise tells the
+ *   brokers the port of each broker on a listener, and the host of those that advertise one
  * @property {AbortSignal} closed
  * @property {() => Record<string, unknown>} config the brokers' configs, as the user has given them
  * @property {import('../cluster/external-listener.js').LoadQueues} loadQueues
@@ -34,37 +34,47 @@ const PORT_WAIT_MS = 2000
 
 /** What a broker tells clients in place of its own host and port. @typedef {{ host?: string, port?: number }} Advertised */
 
+/**
+ * Where a listener has its ports.
+ * @typedef {Object} Plan
+ * @property {string} host
+ * @property {(id: number) => number} portOf the port of a broker; 0 for a free one
+ * @property {(id: number, port: number) => Advertised} advertisedOf port: the one that the broker has got
+ * @property {boolean} [isMovable] a broker takes a free port if it can't have its own
+ * @property {number} [number] by which the brokers know the listener
+ * @property {(port: number) => boolean} [isTaken] true if a broker has this port on any listener, even while it is down
+ */
+
+/** @param {number} first the port of broker 1; 0 for free ports @returns {Plan['portOf']} */
+export const consecutivePorts = (first) => (id) => first && first + id - 1
+
+/** The ports of one listener. */
 export class Listening {
   #door
-  /** The port of broker 1; 0 for free ports. */ #first
-  #host
+  #plan
   #newGate
-  #advertisedOf
   #end = () => {}
   /** By broker. @type {Map<number, BrokerGate>} */ #gates = new Map()
   /** Ports that are being opened, by broker. @type {Map<number, Promise<void>>} */ #opening = new Map()
 
   /** Of the queue server's ports. @type {import('../node/ports/queues/queue-ports.js').QueuePorts['urls']} */ urls = {}
-  /** Undoes what clients have changed at the ports, for `cluster.reset`. */ reset = async () => {}
 
   /**
-   * @param {Door} door @param {number} first @param {string} host
+   * @param {Door} door @param {Plan} plan
    * @param {(id: number, connect: Connect) => BrokerGate} newGate makes the gate of broker `id`
-   * @param {(id: number) => Advertised} [advertisedOf]
    */
-  constructor(door, first, host, newGate, advertisedOf = () => ({})) {
-    this.#advertisedOf = advertisedOf
+  constructor(door, plan, newGate) {
     this.#door = door
-    this.#first = first
-    this.#host = host
+    this.#plan = plan
     this.#newGate = newGate
   }
 
   /** Opens the ports of all brokers, or none. */
   async open() {
     const { brokers, watch, closed } = this.#door
-    const last = this.#portOf(Math.max(...brokers().map(({ id }) => id)))
-    if (last > PORT_MAX) throw new TabmqOptionError('port', `the last broker would get port ${last}`)
+    const { portOf, isMovable } = this.#plan
+    const last = portOf(Math.max(...brokers().map(({ id }) => id)))
+    if (last > PORT_MAX && !isMovable) throw new TabmqOptionError('port', `the last broker would get port ${last}`)
     const unwatch = watch((event) => this.#changed(event))
     this.#end = () => {
       closed.removeEventListener('abort', this.#end)
@@ -73,7 +83,7 @@ export class Listening {
     }
     closed.addEventListener('abort', this.#end)
     try {
-      await Promise.all(brokers().map(({ id }) => this.#add(id).open(this.#portOf(id))))
+      await Promise.all(brokers().map(({ id }) => (isMovable ? this.#openAny(id) : this.#add(id).open(portOf(id)))))
       closed.throwIfAborted()
     } catch (error) {
       this.end()
@@ -92,9 +102,19 @@ export class Listening {
   /** The address of each broker, with `urls` as properties of the list. */
   addresses() {
     return Object.assign(
-      [...this.#gates.values()].map(({ port }) => addressOf(this.#host, port)),
+      [...this.#gates.values()].map(({ port }) => addressOf(this.#plan.host, port)),
       this.urls,
     )
+  }
+
+  /** @returns {[id: number, port: number][]} */
+  byBroker() {
+    return [...this.#gates].map(([id, { port }]) => [id, port])
+  }
+
+  /** True if a broker has this port, even while it is down. @param {number} port */
+  has(port) {
+    return this.byBroker().some(([, own]) => own === port)
   }
 
   /** Resolves when the ports of all running brokers are open. Rejects if one can't be opened. */
@@ -117,17 +137,28 @@ export class Listening {
   #start(id) {
     const gate = this.#gates.get(id)
     if (gate?.isOpen) return
-    const opening = gate ? gate.open(gate.port, PORT_WAIT_MS) : this.#openNew(id)
+    const opening = gate ? this.#reopen(gate) : this.#openAny(id).then(() => this.#advertise())
     // `settled` reports the failure.
     opening.catch(() => {})
     this.#opening.set(id, opening)
   }
 
-  /** Gives an added broker its port, or a free one if another program has that. @param {number} id */
-  async #openNew(id) {
+  /** @param {BrokerGate} gate */
+  async #reopen(gate) {
+    try {
+      await gate.open(gate.port, PORT_WAIT_MS)
+    } catch (error) {
+      if (!this.#plan.isMovable) throw error
+      await gate.open(0)
+      this.#advertise()
+    }
+  }
+
+  /** Gives a broker its port, or a free one if another listener or program has that. @param {number} id */
+  async #openAny(id) {
+    const port = this.#plan.portOf(id)
     const gate = this.#add(id)
-    await gate.open(this.#portOf(id)).catch(() => gate.open(0))
-    this.#advertise()
+    await gate.open(port > PORT_MAX || this.#plan.isTaken?.(port) ? 0 : port).catch(() => gate.open(0))
   }
 
   /** @param {number} id */
@@ -142,20 +173,17 @@ export class Listening {
     if (!this.#door.isSilent(id)) this.#gates.get(id)?.shut()
   }
 
-  /** @param {number} id */
-  #portOf(id) {
-    return this.#first && this.#first + id - 1
-  }
-
   #advertise() {
     /** @type {[number, number][]} */ const ports = []
     /** @type {[number, string][]} */ const hosts = []
     for (const [id, gate] of this.#gates) {
-      const { host, port = gate.port } = this.#advertisedOf(id)
+      // The port of an added broker is still being opened.
+      if (!gate.port) continue
+      const { host, port = gate.port } = this.#plan.advertisedOf(id, gate.port)
       ports.push([id, port])
       if (host) hosts.push([id, host])
     }
-    this.#door.advertise(ports, hosts)
+    this.#door.advertise(ports, hosts, this.#plan.number)
   }
 }
 

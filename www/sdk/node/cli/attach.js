@@ -33,6 +33,8 @@ const HELP = `Lets Kafka, RabbitMQ and ActiveMQ clients on this machine reach a 
                        a port for RabbitMQ's management API, such as 15672; only this machine reaches it
     --stomp-port P     a port for STOMP, such as 61613
     --stomp-ws-port P  a port for STOMP over WebSocket, such as 61614
+    --stomp-dialect NAME
+                       activemq (default) or rabbitmq: whose destinations and headers STOMP has
     --openwire-port P  a port for ActiveMQ's JMS client, such as 61616
     --host ADDRESS     the address to listen on (default 127.0.0.1, which only this machine reaches)
     --origin URL       a site whose pages may join or use STOMP, such as https://example.com; can be repeated. Pages that
@@ -188,7 +190,7 @@ function serve(socket, host, first, queues) {
         tunnel.say({ type: 'connect', id, broker, client, reached })
         return line
       },
-      frames,
+      { accepts: frames },
     )
     gates.set(broker, gate)
     return gate

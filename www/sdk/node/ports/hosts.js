@@ -7,6 +7,8 @@ import { inUrl } from '../../base/index.js'
 export const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
 /** With these, a server listens on all addresses of the machine. */
 export const EVERYWHERE = ['0.0.0.0', '::']
+/** The names by which a container reaches the machine that runs it. */
+export const CONTAINER_HOSTS = ['host.docker.internal', 'host.containers.internal']
 
 /** @param {string} host to listen on */
 export const isLoopback = (host) => LOOPBACK.includes(host) || host === '::1'

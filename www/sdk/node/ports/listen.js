@@ -1,8 +1,22 @@
 // `cluster.listen` in Node: the ports are this process's own, and threads of their own serve them.
-import { PORT_MAX, anything, by, check, flattened, restored, text, whole } from '../../base/index.js'
-import { Listening } from '../../net/index.js'
-import { advertiseRule, advertising } from './kafka/advertised.js'
-import { Gates } from './kafka/gates.js'
+import {
+  PORT_MAX,
+  TabmqOptionError,
+  anything,
+  by,
+  check,
+  flattened,
+  oneOf,
+  restored,
+  text,
+  whole,
+} from '../../base/index.js'
+import { advertiseRule } from './kafka/advertised.js'
+import { CertificateNames } from './kafka/certificate-names.js'
+import { FROM_COMMAND, configuredListeners } from './kafka/configured-listeners.js'
+import { givenListeners, listenersRule } from './kafka/listener-option.js'
+import { Listeners } from './kafka/listeners.js'
+import { hasLogin, hasTls } from './kafka/protocols.js'
 import { SECURITY_OPTIONS, checkSecurity } from '../security/index.js'
 
 /** @type {import('../../base/options.js').Rule<string[]>} */
@@ -12,11 +26,13 @@ const OPTIONS = {
   port: whole(0, PORT_MAX),
   host: by(text, '127.0.0.1'),
   advertise: advertiseRule,
+  listeners: listenersRule,
   amqpPort: whole(0, PORT_MAX),
   managementPort: whole(0, PORT_MAX),
   stompPort: whole(0, PORT_MAX),
   stompWsPort: whole(0, PORT_MAX),
   openwirePort: whole(0, PORT_MAX),
+  stompDialect: oneOf('activemq', 'rabbitmq'),
   origins: by(texts, []),
   definitions: anything,
   ...SECURITY_OPTIONS,
@@ -24,38 +40,57 @@ const OPTIONS = {
 
 /** Opens all ports, or none. @param {import('../../net/listeners.js').Door} door @param {any} given */
 export async function listen(door, given) {
-  const { port: asked, host, advertise, origins, users, tls, ...forQueues } = check(given, OPTIONS)
+  const { port, host, advertise, listeners, origins, stompDialect, users, tls, ...forQueues } = check(given, OPTIONS)
   const secured = checkSecurity({ users, tls })
-  if (origins.length > 0 && forQueues.stompWsPort === undefined)
-    console.warn('tabmq: origins has no effect without stompWsPort')
-  const lastId = Math.max(...door.brokers().map(({ id }) => id))
-  const { port, advertisedOf } = advertising({ advertise, port: asked }, door.config(), lastId)
+  if (listeners && (port !== undefined || advertise !== undefined))
+    throw new TabmqOptionError(
+      port === undefined ? 'advertise' : 'port',
+      "can't be used with listeners: set it for each listener",
+    )
+  const command = given[FROM_COMMAND]
+  const ids = door.brokers().map(({ id }) => id)
+  const setting = { host, ids, ...secured, names: secured.tls && new CertificateNames(secured.tls.cert) }
+  const planned = listeners
+    ? { listeners: givenListeners(listeners, setting), warnings: [] }
+    : configuredListeners(door.config(), { ...setting, port, advertise, command })
+
   const hasQueues = Object.values(forQueues).some((option) => option !== undefined)
+  if (origins.length > 0 && forQueues.stompWsPort === undefined) warn('origins has no effect without stompWsPort')
+  if (stompDialect && forQueues.stompPort === undefined && forQueues.stompWsPort === undefined)
+    warn('stompDialect has no effect without stompPort or stompWsPort')
+  // The command opens further ports itself.
+  if (!hasQueues && !command) {
+    const protocols = planned.listeners.map(({ protocol }) => protocol)
+    if (users && !protocols.some(hasLogin)) warn('users has no effect without a listener that has SASL')
+    if (tls && !protocols.some(hasTls)) warn('tls has no effect without a listener that has SSL')
+  }
+
   // Its thread starts while the queue server does.
-  const gates = new Gates(host, secured)
-  const listening = new Listening(door, port, host, (id) => gates.gateOf(id), advertisedOf)
+  const listening = new Listeners(door, planned.listeners, setting)
   let queuePorts
   try {
     // The checked texts, since a user's object may be one that can't be sent to a thread.
     const security = { users: secured.users && Object.fromEntries(secured.users), tls: secured.tls }
-    if (hasQueues) queuePorts = await listenForQueues(door, { host, origins: [...origins], ...security, ...forQueues })
+    const options = { host, origins: [...origins], stompDialect, ...security, ...forQueues }
+    if (hasQueues) queuePorts = await listenForQueues(door, options)
     await listening.open()
-    await gates.serve(door)
     door.closed.throwIfAborted()
   } catch (error) {
     listening.end()
-    gates.end()
     await queuePorts?.close()
     throw error
   }
-  listening.reset = () => gates.reset()
-  door.closed.addEventListener('abort', () => gates.end())
+  door.closed.addEventListener('abort', () => listening.end())
   if (queuePorts) {
     listening.urls = queuePorts.urls
     door.closed.addEventListener('abort', queuePorts.close)
   }
+  for (const warning of new Set([...planned.warnings, ...listening.warnings()])) warn(warning)
   return listening
 }
+
+/** @param {string} warning */
+const warn = (warning) => console.warn(`tabmq: ${warning}`)
 
 /**
  * @param {import('../../net/listeners.js').Door} door

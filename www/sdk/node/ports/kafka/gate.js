@@ -13,20 +13,23 @@ export class Gate {
   #connect
   #accepts
   #security
+  #alsoIpv6
   /** Null while the port is closed. @type {import('node:net').Server | null} */ #server = null
+  /** The same port on ::1. @type {import('node:net').Server | null} */ #ipv6Server = null
   /** @type {Set<import('node:net').Socket>} */ #sockets = new Set()
   /** The port, also while it is closed. */
   port = 0
 
   /**
    * @param {string} host the address to listen on
-   * @param {(client: string, reached: string) => import('../splice.js').PortLike} connect connects a client to the
-   *   broker. client: its address; reached: the address at which it has reached this port. Throws if the broker is not
-   *   running
-   * @param {() => (chunk: Uint8Array) => boolean} [accepts] makes the `accepts` of a connection: see splice.js
-   * @param {Security} [security] one for all gates of a cluster
+   * @param {(client: string, reached: string, serverName?: string) => import('../splice.js').PortLike} connect connects a
+   *   client to the broker. client: its address; reached: the address at which it has reached this port; serverName: from
+   *   SNI. Throws if the broker is not running
+   * @param {{ accepts?: () => (chunk: Uint8Array) => boolean, security?: Security, alsoIpv6?: boolean }} [options]
+   *   accepts: makes the `accepts` of a connection (splice.js); alsoIpv6: opens the port on ::1 too, if that is possible
    */
-  constructor(host, connect, accepts, security = new Security()) {
+  constructor(host, connect, { accepts, security = new Security(), alsoIpv6 = false } = {}) {
+    this.#alsoIpv6 = alsoIpv6
     this.#security = security
     this.#host = host
     this.#connect = connect
@@ -42,10 +45,8 @@ export class Gate {
    * @param {number} port
    */
   async open(port, patience = 0) {
-    const server = this.#security.createServer({ noDelay: true }, (socket) => this.#accept(socket))
+    const server = this.#createServer()
     this.#server = server
-    // Failures to accept a connection, for want of file handles. The client tries again.
-    server.on('error', () => {})
     const until = performance.now() + patience
     for (;;) {
       try {
@@ -53,6 +54,7 @@ export class Gate {
         await once(server, 'listening')
         if (this.#server !== server) return void server.close()
         this.port = /** @type {import('node:net').AddressInfo} */ (server.address()).port
+        if (this.#alsoIpv6) await this.#openIpv6()
         return
       } catch (error) {
         if (this.#server !== server) return
@@ -69,7 +71,8 @@ export class Gate {
   /** Closes the port and all its connections. */
   shut() {
     this.#server?.close()
-    this.#server = null
+    this.#ipv6Server?.close()
+    this.#server = this.#ipv6Server = null
     this.hangUp()
   }
 
@@ -78,11 +81,32 @@ export class Gate {
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  /** @param {import('node:net').Socket} socket */
-  #accept(socket) {
+  /** @param {string} [reached] the address to tell clients in place of the one that they have reached */
+  #createServer(reached) {
+    const server = this.#security.createServer({ noDelay: true }, (socket) => this.#accept(socket, reached))
+    // Failures to accept a connection, for want of file handles. The client tries again.
+    return server.on('error', () => {})
+  }
+
+  async #openIpv6() {
+    // Other brokers may not have got their port on ::1.
+    const server = this.#createServer('127.0.0.1')
+    this.#ipv6Server = server
+    // Not `once`: a server that is closed first emits neither `listening` nor `error`.
+    await new Promise((resolve) =>
+      server
+        .on('error', resolve)
+        .on('close', resolve)
+        .listen(this.port, '::1', () => resolve(0)),
+    )
+    if (this.#ipv6Server !== server) server.close()
+  }
+
+  /** @param {import('node:net').Socket & { servername?: string | false }} socket @param {string} [reached] */
+  #accept(socket, reached = plain(socket.localAddress)) {
     let broker
     try {
-      broker = this.#connect(`/${plain(socket.remoteAddress)}`, plain(socket.localAddress))
+      broker = this.#connect(`/${plain(socket.remoteAddress)}`, reached, socket.servername || undefined)
     } catch {
       socket.destroy()
       return

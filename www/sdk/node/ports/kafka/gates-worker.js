@@ -1,45 +1,61 @@
 // The script of the thread that serves the brokers' TCP ports. It passes each connection to its broker through the
 // broker's acceptor (acceptors.js).
 import { workerData } from 'node:worker_threads'
+import { CertificateNames } from './certificate-names.js'
 import { Gate } from './gate.js'
 import { serveCalls } from '../ports-calls.js'
 import { Security } from '../../security/index.js'
 
-/** @type {{ host: string, secured: import('../../security/options.js').SecurityOptions }} */
-const { host, secured } = workerData
-const security = new Security(secured)
-/** By broker. @type {Map<number, Gate>} */ const gates = new Map()
+/** What this thread knows of a listener. @typedef {{ host: string, hasTls: boolean, mustLogIn: boolean, alsoIpv6: boolean }} Served */
+
+/** @type {{ listeners: Served[], secured: import('../../security/options.js').SecurityOptions }} */
+const { listeners, secured } = workerData
+const names = secured.tls && new CertificateNames(secured.tls.cert)
+const securities = listeners.map(
+  ({ hasTls, mustLogIn }) =>
+    new Security({ tls: hasTls ? secured.tls : undefined, users: mustLogIn ? secured.users : undefined }),
+)
+/** By listener and broker. @type {Map<number, Gate>[]} */ const gates = listeners.map(() => new Map())
 /** By broker. @type {Map<number, MessagePort | null>} */ const acceptors = new Map()
 
-/** @param {number} id @param {string} client @param {string} reached */
-function connect(id, client, reached) {
-  const acceptor = acceptors.get(id)
-  if (!acceptor) throw new Error(`Broker ${id} is not running`)
-  const { port1, port2: end } = new MessageChannel()
-  acceptor.postMessage({ end, host: client, reached }, [end])
-  return port1
+/** @param {number} listener @param {number} id */
+function newGate(listener, id) {
+  const { host, hasTls, mustLogIn, alsoIpv6 } = listeners[listener]
+  /** @type {ConstructorParameters<typeof Gate>[1]} */
+  function connect(client, address, serverName) {
+    const acceptor = acceptors.get(id)
+    if (!acceptor) throw new Error(`Broker ${id} is not running`)
+    const reached = hasTls && names ? names.hostFor(address, serverName) : address
+    const { port1, port2: end } = new MessageChannel()
+    acceptor.postMessage({ end, host: client, reached, listener, mustLogIn }, [end])
+    return port1
+  }
+  return new Gate(host, connect, { security: securities[listener], alsoIpv6 })
 }
 
 const calls = {
-  /** Resolves with the port's number. @param {number} id @param {number} port @param {number} [patience] */
-  async open(id, port, patience) {
-    const gate = gates.get(id) ?? new Gate(host, (client, reached) => connect(id, client, reached), undefined, security)
-    gates.set(id, gate)
+  /**
+   * Resolves with the port's number.
+   * @param {number} listener @param {number} id @param {number} port @param {number} [patience]
+   */
+  async open(listener, id, port, patience) {
+    const gate = gates[listener].get(id) ?? newGate(listener, id)
+    gates[listener].set(id, gate)
     await gate.open(port, patience)
     return gate.port
   },
-  /** @param {number} id */
-  shut(id) {
-    gates.get(id)?.shut()
+  /** @param {number} listener @param {number} id */
+  shut(listener, id) {
+    gates[listener].get(id)?.shut()
   },
   /** @param {number} id @param {MessagePort | null} acceptor */
   useAcceptor(id, acceptor) {
     // The connections to a broker that was killed silently end when it is back.
-    gates.get(id)?.hangUp()
+    for (const byBroker of gates) byBroker.get(id)?.hangUp()
     acceptors.get(id)?.close()
     acceptors.set(id, acceptor)
   },
-  reset: () => security.reset(),
+  reset: () => securities.forEach((security) => security.reset()),
 }
 serveCalls(calls)
 

@@ -6,20 +6,26 @@ export class Gates {
   /** @type {PortsThread<import('./gates-worker.js').GateCalls>} */ #thread
   #unfollow = () => {}
 
-  /** @param {string} host to listen on @param {import('../../security/options.js').SecurityOptions} secured */
-  constructor(host, secured) {
-    this.#thread = new PortsThread('tabmq ports', { host, secured })
+  /**
+   * @param {import('./gates-worker.js').Served[]} listeners
+   * @param {import('../../security/options.js').SecurityOptions} secured
+   */
+  constructor(listeners, secured) {
+    this.#thread = new PortsThread('tabmq ports', { listeners, secured })
   }
 
-  /** The port of a broker. @param {number} id @returns {import('../../../net/listeners.js').BrokerGate} */
-  gateOf(id) {
+  /**
+   * The port of a broker on a listener.
+   * @param {number} listener its number @param {number} id @returns {import('../../../net/listeners.js').BrokerGate}
+   */
+  gateOf(listener, id) {
     const gate = {
       port: 0,
       isOpen: false,
       open: async (/** @type {number} */ port, patience = 0) => {
         gate.isOpen = true
         try {
-          gate.port = (await this.#thread.call('open', id, port, patience)) ?? gate.port
+          gate.port = (await this.#thread.call('open', listener, id, port, patience)) ?? gate.port
         } catch (error) {
           gate.isOpen = false
           throw error
@@ -28,7 +34,7 @@ export class Gates {
       shut: () => {
         gate.isOpen = false
         // When `kill` or `close` returns, the port refuses connections and is free.
-        this.#thread.callNow('shut', id)
+        this.#thread.callNow('shut', listener, id)
       },
     }
     return gate

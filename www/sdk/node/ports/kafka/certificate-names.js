@@ -1,0 +1,50 @@
+// The name by which a client with TLS knows the brokers. It must lead to this machine, and the certificate must have it.
+import { X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { isIP } from 'node:net'
+import { CONTAINER_HOSTS, isLocalName } from '../hosts.js'
+
+const HOSTS_FILE =
+  process.platform === 'win32' ? `${process.env.SystemRoot}\\System32\\drivers\\etc\\hosts` : '/etc/hosts'
+
+export class CertificateNames {
+  #certificate
+  /** @type {string[] | undefined} */ #loopbackNames
+
+  /** @param {string} cert in PEM */
+  constructor(cert) {
+    this.#certificate = new X509Certificate(cert)
+  }
+
+  /** @param {string} host a name or an IP address */
+  has(host) {
+    if (isIP(host)) return !host.includes('%') && this.#certificate.checkIP(host) !== undefined
+    return /^[\w-][\w.-]{0,252}$/.test(host) && this.#certificate.checkHost(host) !== undefined
+  }
+
+  /**
+   * The host to tell a client. It is `address` if the certificate has no name that is known to lead there.
+   * @param {string} address that the client has reached
+   * @param {string} [serverName] from SNI. Java sends none for a name without a dot, such as localhost
+   */
+  hostFor(address, serverName = '') {
+    if (this.has(address)) return address
+    if (address !== '::1' && !isLocalName(address)) return this.has(serverName) ? serverName : address
+    const names = (this.#loopbackNames ??= loopbackNames().filter((name) => this.has(name)))
+    // A client can also connect to 127.0.0.1, and ask for the certificate of a name that leads elsewhere.
+    const asked = serverName.toLowerCase()
+    const leadsHere = isLocalName(asked) || names.includes(asked) || CONTAINER_HOSTS.includes(asked)
+    return leadsHere && this.has(asked) ? asked : (names[0] ?? address)
+  }
+}
+
+/** The names of 127.0.0.1 on this machine. DNS is not asked, because its answer can take seconds. */
+function loopbackNames() {
+  try {
+    const lines = readFileSync(HOSTS_FILE, 'utf8').toLowerCase().split('\n')
+    const entries = lines.map((line) => line.split('#')[0].trim().split(/\s+/))
+    return ['localhost', ...entries.flatMap(([address, ...names]) => (address === '127.0.0.1' ? names : []))]
+  } catch {
+    return ['localhost']
+  }
+}

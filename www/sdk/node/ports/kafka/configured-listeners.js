@@ -1,0 +1,216 @@
+// The listeners that the brokers' configs describe, for a call of `listen` without the option `listeners`.
+import { PORT_MAX, addressOf } from '../../../base/index.js'
+import { consecutivePorts } from '../../../net/index.js'
+import { isLoopback } from '../hosts.js'
+import { advertising, repeated } from './advertised.js'
+import { advertisedBy, isForThisMachine, localPort, publishedPort } from './configured-address.js'
+import { itemsOf, listenersIn } from './listener-configs.js'
+import { LISTENERS_MAX } from './listener-option.js'
+import { hasLogin, hasTls, protocolWith } from './protocols.js'
+
+/** The key under which the command passes a `Command` among the options of `listen`. */
+export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
+
+/**
+ * @typedef {Object} Command
+ * @property {Service[]} [services] the brokers of `--config-file`, in the order of their ids
+ * @property {boolean} [usersAreFromFiles] they are then only for the listeners that have SASL
+ * @typedef {{ config: Record<string, unknown>, published?: Map<number, number> }} Service
+ * @typedef {import('./configured-address.js').Configured & { isBetweenBrokers: boolean }} Configured
+ * @typedef {import('./listeners.js').Listener} Listener
+ * @typedef {import('./listeners.js').Setting & { port?: number, advertise?: string | string[], command?: Command }} Options
+ */
+
+const KAFKA_PORT = 9092
+/** The names that compose files give to the listener for clients outside their network. */
+const FOR_OUTSIDE = /HOST|EXTERNAL|OUTSIDE|PUBLIC/
+
+/**
+ * The options `port` and `advertise` apply to the first listener. The others never fail for a port that is in use.
+ * Throws TabmqOptionError.
+ * @param {Record<string, unknown>} config of all brokers @param {Options} options
+ * @returns {{ listeners: Listener[], warnings: string[] }}
+ */
+export function configuredListeners(config, options) {
+  const { host, ids, port, advertise, command, users, tls } = options
+  const lastId = Math.max(...ids)
+  const givenAdvertisedOf = advertise === undefined ? undefined : advertising(advertise, lastId)
+  const services = command?.services?.length ? command.services.slice(0, lastId) : undefined
+  // A program that sets `advertise` has chosen its one address.
+  const brokers = (services ?? [{ config: givenAdvertisedOf && !command ? {} : config }]).map((service) =>
+    listenersOf(service, services !== undefined, givenAdvertisedOf !== undefined),
+  )
+  const { chosen, rivals } = firstOf(brokers[0], options)
+  if (!chosen) {
+    const protocol = protocolWith(users, tls)
+    const portOf = consecutivePorts(port ?? (command ? KAFKA_PORT : 0))
+    const advertisedOf = givenAdvertisedOf ?? (() => ({}))
+    return { listeners: [{ name: protocol, protocol, host, portOf, advertisedOf }], warnings: [] }
+  }
+
+  /** @type {string[]} */ const warnings = []
+  /** The listener of each broker. A broker beyond the files' has the last one's, with the next ports. @param {string} name */
+  const across = (name) => (/** @type {number} */ id) => {
+    const own = brokers[Math.min(id, brokers.length) - 1]
+    const listener =
+      own.find((one) => one.name === name) ?? (name === chosen.name ? firstOf(own, options).chosen : null)
+    return listener ? shifted(listener, Math.max(0, id - brokers.length)) : undefined
+  }
+
+  /** @param {Configured} configured of broker 1 @param {(listener: Configured) => number} portFor @returns {Listener} */
+  function listenerOf(configured, portFor) {
+    const { name, published } = configured
+    const isFirst = configured === chosen
+    // `users` and `tls` hold for all listeners, unless the configs say which ones they are for.
+    const deciding = isFirst ? rivals : brokers[0]
+    const gets = (/** @type {typeof hasTls} */ has) =>
+      has(configured.protocol) || !deciding.some((one) => has(one.protocol))
+    const isLoginWanted = command?.usersAreFromFiles ? hasLogin(configured.protocol) : gets(hasLogin)
+    const protocol = protocolWith(users && isLoginWanted, tls && gets(hasTls))
+    warnings.push(...protocolWarnings(configured, protocol))
+
+    const wouldBypassLogin = users && !hasLogin(protocol) && !published && !isLoopback(host)
+    const isPrivate = !isFirst && (wouldBypassLogin || (!published && isLoopback(configured.host ?? '')))
+    if (isPrivate && wouldBypassLogin) warnings.push(`listener ${name} has no login, so it listens only on 127.0.0.1`)
+    const ownHost = isPrivate && !isLoopback(host) ? '127.0.0.1' : host
+
+    const of = across(name)
+    /** @type {Listener['advertisedOf']} */
+    const advertisedOf = (id, ownPort) => {
+      const listener = of(id)
+      const names = hasTls(protocol) ? options.names : undefined
+      return listener ? advertisedBy(listener, { host: ownHost, port: ownPort, isFirst, asked: port, names }) : {}
+    }
+    const wantedOf = (/** @type {number} */ id) => {
+      const listener = of(id)
+      return listener ? portFor(listener) : 0
+    }
+    // The containers of a compose file can all have the same port.
+    const isShared = repeated(ids.map(wantedOf).filter(Boolean)) !== undefined
+    const configuredPortOf = isShared ? consecutivePorts(wantedOf(1)) : wantedOf
+    const isOverridden = isFirst && givenAdvertisedOf
+    return {
+      name,
+      protocol,
+      host: ownHost,
+      portOf: isFirst && port !== undefined ? consecutivePorts(port) : configuredPortOf,
+      isMovable: !isFirst || (!command && port === undefined && localPort(configured) === undefined),
+      advertisedOf: isOverridden ? givenAdvertisedOf : advertisedOf,
+      configuredOf: isOverridden ? undefined : (id) => of(id)?.advertised,
+    }
+  }
+
+  /** @param {Configured} listener */
+  const firstPort = (listener) =>
+    localPort(listener) ??
+    listener.port ??
+    (listener.published && listener.advertised?.port) ??
+    (command ? listener.defaultPort : 0)
+  // Whoever moves the first listener does not want the configs' ports taken.
+  const keepsPorts = port === undefined ? firstPort(chosen) !== 0 : port !== 0 && portsOf(chosen).includes(port)
+  /** @param {Configured} listener */
+  const otherPort = (listener) =>
+    keepsPorts ? (localPort(listener) ?? listener.port ?? listener.advertised?.port ?? 0) : 0
+
+  const others = brokers[0].filter((one) => one !== chosen)
+  const unpublished = others.filter((one) => one.published && localPort(one) === undefined)
+  const opened = others.filter((one) => !one.published || localPort(one) !== undefined)
+  for (const { name, advertised } of unpublished.slice(0, LISTENERS_MAX)) {
+    const at = advertised?.host ? ` (${addressOf(advertised.host, advertised.port)})` : ''
+    warnings.push(`listener ${name}${at} is not opened, because the file does not publish its port`)
+  }
+  if (opened.length >= LISTENERS_MAX) warnings.push(`only ${LISTENERS_MAX} listeners are opened`)
+  const rest = opened.slice(0, LISTENERS_MAX - 1)
+  return { listeners: [listenerOf(chosen, firstPort), ...rest.map((one) => listenerOf(one, otherPort))], warnings }
+}
+
+/**
+ * @param {Service} service @param {boolean} isFromFile
+ * @param {boolean} hasAdvertise the option then takes the place of a malformed config @returns {Configured[]}
+ */
+function listenersOf({ config, published }, isFromFile, hasAdvertise) {
+  let listeners
+  try {
+    listeners = listenersIn(config)
+  } catch (error) {
+    if (!hasAdvertise) throw error
+    listeners = listenersIn({ ...config, 'advertised.listeners': '' })
+  }
+  if (listeners.length === 0 && isFromFile) listeners = listenersIn(legacyListener(config))
+  const isWholeSetup = Boolean(config.listeners) || itemsOf(config['advertised.listeners']).length !== 1
+  const betweenBrokers = String(config['inter.broker.listener.name'] ?? '').toUpperCase()
+  return listeners.map((one) => ({
+    ...one,
+    published,
+    defaultPort: KAFKA_PORT,
+    isFromFile,
+    isWholeSetup,
+    isBetweenBrokers: one.name === betweenBrokers,
+  }))
+}
+
+/** Kafka's default listener, with the configs that described it before Kafka 3. @param {Record<string, unknown>} config */
+function legacyListener(config) {
+  const portIn = (/** @type {string} */ name) =>
+    Number(config[name]) <= PORT_MAX ? parseInt(String(config[name])) : NaN
+  const port = Math.max(0, portIn('port')) || KAFKA_PORT
+  const host = itemsOf(config['advertised.host.name'])[0]?.replace(/\s/g, '')
+  const advertised = host && `PLAINTEXT://${host}:${Math.max(0, portIn('advertised.port')) || port}`
+  return { listeners: `PLAINTEXT://:${port}`, 'advertised.listeners': advertised }
+}
+
+/**
+ * The listener whose addresses `listen` returns. `rivals`: those that clients reach just as well, and itself.
+ * @param {Configured[]} listeners of one broker @param {Options} options
+ * @returns {{ chosen: Configured | undefined, rivals: Configured[] }}
+ */
+function firstOf(listeners, { port, users, tls, command }) {
+  const wantsLogin = Boolean(users) && !command?.usersAreFromFiles
+  const rivals = preferred(listeners, [
+    (one) => Boolean(port) && (publishedPort(one) ?? one.advertised?.port) === port,
+    (one) => Boolean(port) && one.port === port,
+    (one) => localPort(one) !== undefined && one.published !== undefined,
+    (one) => one.advertised !== undefined,
+    // A program may have a proxy in front of it.
+    (one) => !one.isFromFile && FOR_OUTSIDE.test(one.name) && !one.isBetweenBrokers && !isForThisMachine(one),
+    (one) => isLoopback(one.advertised?.host ?? ''),
+    isForThisMachine,
+  ])
+  const [chosen] = preferred(rivals, [
+    (one) => hasLogin(one.protocol) === wantsLogin,
+    (one) => hasTls(one.protocol) === Boolean(tls),
+    (one) => !one.isBetweenBrokers,
+    (one) => FOR_OUTSIDE.test(one.name),
+  ])
+  return { chosen, rivals }
+}
+
+/** @template T @param {T[]} items @param {((item: T) => boolean)[]} preferences the strongest first */
+const preferred = (items, preferences) =>
+  preferences.reduce((left, isPreferred) => (left.some(isPreferred) ? left.filter(isPreferred) : left), items)
+
+/** @param {Configured} listener */
+const portsOf = (listener) => [localPort(listener), listener.port, listener.advertised?.port]
+
+/** The listener of the broker that comes `by` after this one's. @param {Configured} listener @param {number} by */
+function shifted(listener, by) {
+  const next = (/** @type {number} */ port) => (port && port + by <= PORT_MAX ? port + by : 0)
+  const { port, advertised, published } = listener
+  return {
+    ...listener,
+    port: port && next(port),
+    defaultPort: next(KAFKA_PORT),
+    advertised: advertised && { ...advertised, port: next(advertised.port) },
+    published: published && new Map([...published].map(([inside, outside]) => [next(inside), next(outside)])),
+  }
+}
+
+/** @param {Configured} configured @param {import('./protocols.js').Protocol} protocol that the listener has got */
+function protocolWarnings({ name, protocol: configured }, protocol) {
+  const missing = [
+    hasLogin(configured) && !hasLogin(protocol) && 'users (--user)',
+    hasTls(configured) && !hasTls(protocol) && 'tls (--tls-cert, --tls-key)',
+  ].filter(Boolean)
+  if (missing.length === 0) return []
+  return [`listener ${name} is ${protocol} here. For ${configured}, set ${missing.join(' and ')}`]
+}

@@ -1,0 +1,3 @@
+// The brokers' TCP ports, and the listeners that they belong to.
+export { FROM_COMMAND } from './configured-listeners.js'
+export { listenersIn } from './listener-configs.js'

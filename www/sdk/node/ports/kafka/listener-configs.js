@@ -1,0 +1,69 @@
+// Reads Kafka's configs `listeners`, `advertised.listeners` and `listener.security.protocol.map`.
+import { PORT_MAX, TabmqOptionError } from '../../../base/index.js'
+import { EVERYWHERE } from '../hosts.js'
+import { parsedAddress } from './advertised.js'
+import { protocolNamed } from './protocols.js'
+
+/**
+ * A listener as a broker's configs describe it.
+ * @typedef {Object} ListenerConfig
+ * @property {string} name in upper case
+ * @property {import('./protocols.js').Protocol} protocol
+ * @property {string} [host] from `listeners`
+ * @property {number} [port] from `listeners`
+ * @property {{ host?: string, port: number }} [advertised]
+ */
+
+/**
+ * A broker's listeners, without the controller's. Throws TabmqOptionError for a malformed `advertised.listeners`.
+ * @param {Record<string, unknown>} config under Kafka's names @returns {ListenerConfig[]}
+ */
+export function listenersIn(config) {
+  const protocols = new Map(
+    itemsOf(config['listener.security.protocol.map']).map((item) => {
+      const [name, protocol] = item.split(':').map((part) => part.trim().toUpperCase())
+      return [name, protocol]
+    }),
+  )
+  /** @type {Map<string, ListenerConfig>} */ const listeners = new Map()
+  /** @param {string} name */
+  function named(name) {
+    const listener = listeners.get(name) ?? {
+      name,
+      protocol: protocolNamed(protocols.get(name) ?? name) ?? 'PLAINTEXT',
+    }
+    listeners.set(name, listener)
+    return listener
+  }
+  for (const item of itemsOf(config['advertised.listeners'])) {
+    const { name, ...address } = endpointOf(item) ?? malformed(item)
+    named(name).advertised ??= address
+  }
+  for (const { name, ...address } of itemsOf(config.listeners).flatMap((item) => endpointOf(item) ?? []))
+    if (named(name).port === undefined) Object.assign(named(name), address)
+  for (const name of itemsOf(config['controller.listener.names'] ?? 'CONTROLLER')) listeners.delete(name.toUpperCase())
+  return [...listeners.values()]
+}
+
+/** @param {unknown} list as a config has it */
+export const itemsOf = (list) =>
+  String(list ?? '')
+    .split(',')
+    .map((item) => item.trim())
+    .filter(Boolean)
+
+/**
+ * The host is left out if it names no machine: it is empty, 0.0.0.0, or a placeholder that an image's script fills in.
+ * @param {string} item NAME://HOST:PORT
+ */
+function endpointOf(item) {
+  const [, name, given, port] = /^([\w.-]+):\/\/(.*):(\d{1,5})$/.exec(item) ?? []
+  if (!name || Number(port) > PORT_MAX) return null
+  const host = parsedAddress(given)?.host
+  return { name: name.toUpperCase(), ...(host && !EVERYWHERE.includes(host) && { host }), port: Number(port) }
+}
+
+/** @param {string} item @returns {never} */
+function malformed(item) {
+  throw new TabmqOptionError('config', `advertised.listeners needs NAME://HOST:PORT, not '${item}'`)
+}

@@ -1,0 +1,142 @@
+// The listeners of a cluster in Node. Each has a port for every broker, and its own protocol and advertised addresses.
+import { addressOf } from '../../../base/index.js'
+import { Listening } from '../../../net/index.js'
+import { EVERYWHERE, isLocalName, isLoopback } from '../hosts.js'
+import { Gates } from './gates.js'
+import { hasLogin, hasTls } from './protocols.js'
+
+/**
+ * `configuredOf`: the address in a broker's `advertised.listeners`, which it may not use.
+ * @typedef {import('../../../net/listeners.js').Plan & { name: string, protocol: import('./protocols.js').Protocol,
+ *   configuredOf?: (id: number) => { host?: string, port: number } | undefined }} Listener
+ */
+
+/**
+ * What holds for all listeners. ids: of the brokers; names: of the certificate in `tls`.
+ * @typedef {import('../../security/options.js').SecurityOptions & { host: string, ids: number[],
+ *   names?: import('./certificate-names.js').CertificateNames }} Setting
+ */
+
+export class Listeners {
+  #door
+  #setting
+  #gates
+  /** @type {{ listener: Listener, ports: Listening }[]} */ #all
+
+  /** Of the queue server's ports. @type {Listening['urls']} */ urls = {}
+
+  /**
+   * Starts the thread of the ports, which `end` ends.
+   * @param {import('../../../net/listeners.js').Door} door @param {Listener[]} listeners @param {Setting} setting
+   */
+  constructor(door, listeners, setting) {
+    const { users, tls } = setting
+    this.#door = door
+    this.#setting = setting
+    const served = listeners.map((listener) => ({
+      host: listener.host,
+      hasTls: hasTls(listener.protocol),
+      mustLogIn: hasLogin(listener.protocol),
+      alsoIpv6: this.#mayNameLocalhost(listener),
+    }))
+    this.#gates = new Gates(served, { users, tls })
+    const isTaken = (/** @type {number} */ port) => this.#all.some(({ ports }) => ports.has(port))
+    this.#all = listeners.map((listener, number) => ({
+      listener,
+      ports: new Listening(door, { ...listener, number, isTaken }, (id) => this.#gates.gateOf(number, id)),
+    }))
+  }
+
+  /** Opens all ports. If it rejects, call `end`. */
+  async open() {
+    // In their order, because a listener that can move gives way to those before it.
+    for (const { ports } of this.#all) await ports.open()
+    await this.#gates.serve(this.#door)
+  }
+
+  end() {
+    for (const { ports } of this.#all) ports.end()
+    this.#gates.end()
+  }
+
+  /** @returns {import('../../../index.js').Addresses} */
+  addresses() {
+    const byName = (/** @type {(one: { listener: Listener, ports: Listening }) => unknown} */ of) => ({
+      value: Object.fromEntries(this.#all.map((one) => [one.listener.name, of(one)])),
+    })
+    const first = Object.assign(this.#all[0].ports.addresses(), this.urls)
+    // They are not enumerable, so the result equals a plain list of addresses.
+    const more = {
+      listeners: byName(({ ports }) => ports.addresses()),
+      protocols: byName(({ listener }) => listener.protocol),
+    }
+    return /** @type {import('../../../index.js').Addresses} */ (Object.defineProperties(first, more))
+  }
+
+  /** Resolves when the ports of all running brokers are open. Rejects if one can't be opened. */
+  async settled() {
+    await Promise.all(this.#all.map(({ ports }) => ports.settled()))
+  }
+
+  /** Undoes what clients have changed at the ports, for `cluster.reset`. */
+  reset() {
+    return this.#gates.reset()
+  }
+
+  /** Where the open listeners differ from what their users may expect. */
+  warnings() {
+    return this.#all.flatMap(({ listener, ports }) => [
+      ...portWarnings(listener, ports.byBroker()),
+      ...addressWarnings(listener, ports.byBroker()),
+      ...certificateWarnings(listener, ports.byBroker(), this.#setting),
+    ])
+  }
+
+  /** Some clients look for localhost only at ::1. @param {Listener} listener */
+  #mayNameLocalhost({ host, protocol, portOf, advertisedOf }) {
+    const { ids, names } = this.#setting
+    if (host !== '127.0.0.1' && host !== '0.0.0.0') return false
+    const isLocalhost = (name = '') => name === '::1' || /(^|\.)localhost$/i.test(name)
+    const isAdvertised = ids.some((id) => isLocalhost(advertisedOf(id, portOf(id)).host))
+    return isAdvertised || (hasTls(protocol) && !names?.has('127.0.0.1'))
+  }
+}
+
+/** @typedef {[id: number, port: number][]} Ports */
+
+/** @param {Listener} listener @param {Ports} ports */
+function portWarnings({ name, portOf }, ports) {
+  const moved = ports.filter(([id, port]) => portOf(id) !== 0 && portOf(id) !== port)
+  return moved.map(
+    ([id, port]) => `listener ${name} of broker ${id} has port ${port}, because ${portOf(id)} is not free`,
+  )
+}
+
+/** One warning is enough, since the brokers' addresses are alike. @param {Listener} listener @param {Ports} ports */
+function addressWarnings({ name, host: own, advertisedOf, configuredOf }, ports) {
+  const warnings = ports.flatMap(([id, port]) => {
+    const configured = configuredOf?.(id)
+    if (!configured) return []
+    const { host, port: told = port } = advertisedOf(id, port)
+    const address = addressOf(host ?? own, told)
+    if (told !== port || (host && !isLoopback(host)))
+      return `advertised.listeners sends clients to ${address}. If that does not lead here, set advertise (--advertise 127.0.0.1)`
+    if (host || !configured.host || isLoopback(configured.host)) return []
+    const instead = EVERYWHERE.includes(own) ? `port ${port} of the address that they have used` : address
+    return `listener ${name} sends clients to ${instead}, because ${addressOf(configured.host, configured.port)} may not lead here`
+  })
+  return warnings.slice(0, 1)
+}
+
+/** @param {Listener} listener @param {Ports} ports @param {Setting} setting */
+function certificateWarnings({ name, host: own, protocol, advertisedOf }, ports, { names }) {
+  if (!names || !hasTls(protocol)) return []
+  const hosts = new Set(ports.map(([id, port]) => advertisedOf(id, port).host))
+  return [...hosts].flatMap((host) => {
+    if (host) return names.has(host) ? [] : `the certificate does not name ${host}, which listener ${name} advertises`
+    if (EVERYWHERE.includes(own) || names.has(own)) return []
+    const other = isLocalName(own) ? names.hostFor(own) : own
+    const advice = other === own ? 'Set advertise to a name that it has' : `Connect clients to ${other}`
+    return `the certificate does not name ${own}, where listener ${name} listens. ${advice}`
+  })
+}
