@@ -50,15 +50,19 @@ export class Catalog {
   /**
    * Reads the catalog. A new cluster gets the requested number of brokers.
    * @param {number | undefined} asked @param {(brokers: number) => void} check may throw before anything is stored
+   * @param {string} [clusterId] of a new cluster
    */
-  async open(asked, check) {
+  async open(asked, check, clusterId) {
     const catalog =
       this.#epoch === null
         ? current(this.#name, this.#folder?.catalog)
         : ((await read(this.#name)) ?? (await this.#rebuild()))
     check(catalog?.brokers.length ?? asked ?? 1)
-    if (!catalog) return this.#save(newCluster(Array.from({ length: asked ?? 1 }, (_, index) => index + 1)))
+    const brokers = Array.from({ length: asked ?? 1 }, (_, index) => index + 1)
+    if (!catalog) return this.#save(newCluster(brokers, clusterId))
     checkBrokers(this.#name, asked, catalog.brokers.length, catalog.created)
+    if (clusterId && clusterId !== catalog.clusterId)
+      console.warn(`tabmq: the stored cluster keeps its id ${catalog.clusterId}. Only a new one gets ${clusterId}`)
     this.#stored = catalog
     await this.#checkVoters()
     // A database that can't be deleted now is deleted when the cluster is opened again.
@@ -323,10 +327,9 @@ function newer(detail, cause) {
 const databaseOf = (name, id) => `tabmq/${name}/${id}`
 
 /** @param {number[]} brokers @returns {Stored} */
-function newCluster(brokers) {
+function newCluster(brokers, clusterId = randomClusterId()) {
   const [count, next] = [brokers.length, Math.max(...brokers) + 1]
   const voters = brokers.slice(0, count >= 5 ? 5 : count >= 3 ? 3 : 1)
-  const clusterId = randomClusterId()
   return { version: VERSION, clusterId, brokers, voters, created: count, next, gone: [], settings: null }
 }
 

@@ -92,7 +92,8 @@ export class Cluster {
       throw new TabmqStartError(coded('unknownConfig', 'Unknown config name: {name}', { name: unknown.join(', ') }))
     for (const name of Object.keys(config).filter((name) => !isBrokerConfig(name)))
       console.warn(`tabmq: there is no config '${name}' to remove`)
-    await this.#catalog.open(this.#options.brokers, (count) => checkReplicas(this.#options.topics ?? [], count))
+    const { brokers, topics = [], clusterId } = this.#options
+    await this.#catalog.open(brokers, (count) => checkReplicas(topics, count), clusterId)
     // Settings are stored once the brokers have started.
     if (this.#catalog.settings) this.#earlierBrokers = this.#catalog.brokers
     this.#catalog.watch(this.#dataDeleted, this.#closing.signal)

@@ -23,7 +23,7 @@ const config = {
  *   storage: Rule<'indexeddb' | 'memory'>, config: Rule<Record<string, unknown>>, tabs: Rule<'shared' | 'exclusive'>,
  *   wait: Rule<boolean>, takeOver: Rule<boolean>, wasmUrl: Rule<string | URL | undefined>, workerUrl: Rule<string | URL | undefined>,
  *   hubUrl: Rule<string | URL | undefined>, dataDir: Rule<string | undefined>, topics: Rule<unknown>,
- *   memoryBytes: Rule<number | undefined> }}
+ *   memoryBytes: Rule<number | undefined>, clusterId: Rule<string | undefined> }}
  */
 const CLUSTER = {
   name: {
@@ -45,6 +45,10 @@ const CLUSTER = {
   dataDir: { check: (v) => v === undefined || (text.check(v) && !v.includes('\0')), want: 'the path of a folder' },
   topics: anything,
   memoryBytes: whole(1 << 20, 3 * 2 ** 30),
+  clusterId: {
+    check: (v) => v === undefined || (typeof v === 'string' && /^[!-~]{1,64}$/.test(v)),
+    want: '1 to 64 ASCII characters without spaces',
+  },
 }
 
 /** @typedef {ReturnType<typeof checkOptions>} ClusterOptions a cluster's, checked; `config` as text */

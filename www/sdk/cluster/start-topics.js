@@ -6,6 +6,8 @@ import { KafkaJSNonRetriableError, TabmqOptionError, list, topicOf, unproxied } 
 /** Of one request. */
 const PARTITIONS_MAX = 10000
 const TRIES_MAX = 50
+const SHORT_FORM =
+  /^([^:]*)(?::([1-9]\d{0,8}))?(?::([1-9]\d{0,3}))?(?::(compact|delete|compact,delete|delete,compact))?$/
 
 /** The option `topics`, in the form of `createTopics`. @param {unknown} given @returns {TopicSpec[]} */
 export function startTopics(given) {
@@ -21,10 +23,14 @@ export function startTopics(given) {
 
 /** @param {string} text */
 function parse(text) {
-  const [, topic, partitions = -1, replicas = -1] = /^([^:]*)(?::([1-9]\d{0,8}))?(?::([1-9]\d{0,3}))?$/.exec(text) ?? []
+  const [, topic, partitions = -1, replicas = -1, value] = SHORT_FORM.exec(text) ?? []
   if (topic === undefined)
-    throw new TabmqOptionError('topics', `must be NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICAS, not '${text}'`)
-  return { topic, numPartitions: Number(partitions), replicationFactor: Number(replicas) }
+    throw new TabmqOptionError(
+      'topics',
+      `must be NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICAS, and may end with :compact, not '${text}'`,
+    )
+  const policy = value && { configEntries: [{ name: 'cleanup.policy', value }] }
+  return { topic, numPartitions: Number(partitions), replicationFactor: Number(replicas), ...policy }
 }
 
 /** Refuses before a new cluster is stored, which would then have too few brokers. @param {TopicSpec[]} topics @param {number} brokers */
