@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { TabmqOptionError } from '../../../dist/sdk/node.js'
-import { toldAt } from '../../support/listeners.mjs'
-import { PATIENT, defer, freePorts, kafkajs, open, socketTo, until } from '../../support/node.mjs'
+import { toldAt, warningsOf } from '../../support/listeners.mjs'
+import { PATIENT, defer, kafkajs, open, socketTo, until } from '../../support/node.mjs'
 import { test } from '../../support/tiers.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
@@ -65,27 +65,12 @@ test('one address gives the brokers consecutive ports, and a host alone keeps th
   assert.deepEqual(await toldAt(own[1]), expected)
 })
 
-test('of the listeners of a compose file, the one for clients outside is advertised', async (t) => {
-  const port = await freePorts(1)
-  /** @type {[Record<string, string>, { port?: number }, string][]} */
-  const cases = [
-    [{ 'advertised.listeners': 'CONTROLLER://quorum:9093,PLAINTEXT://proxy:19092' }, {}, 'proxy:19092'],
-    [{ 'advertised.listeners': 'A://kafka:1, B://edge:2', 'inter.broker.listener.name': 'A' }, {}, 'edge:2'],
-    [{ 'advertised.listeners': 'PLAINTEXT://kafka:1,PLAINTEXT_HOST://edge:2' }, {}, 'edge:2'],
-    [{ 'advertised.listeners': `A://kafka:${port},EXTERNAL://edge:2` }, { port }, `kafka:${port}`],
-    [{ 'advertised.listeners': 'A://kafka:1,B://edge:2', listeners: `A://:1,B://:${port}` }, { port }, 'edge:2'],
-    [{ 'advertised.listeners': 'PLAINTEXT://:0' }, { port }, `127.0.0.1:${port}`],
-  ]
-  for (const [config, options, expected] of cases) {
-    const cluster = await open(t, { brokers: 1, config })
-    const [own] = await cluster.listen(options)
-    assert.deepEqual(await toldAt(own), [expected], JSON.stringify(config))
-    await cluster.close()
-  }
-
-  const config = { listeners: 'A://:29092,B://:9092', 'advertised.listeners': `A://kafka:29092,B://localhost:${port}` }
-  const [own] = await (await open(t, { brokers: 1, config })).listen()
-  assert.deepEqual([own, await toldAt(own)], [`127.0.0.1:${port}`, [`localhost:${port}`]])
+test("an advertised address that is not the broker's own is taken for that of a proxy", async (t) => {
+  const warnings = warningsOf(t)
+  const cluster = await open(t, { brokers: 2, config: { 'advertised.listeners': 'PLAINTEXT://proxy:19092' } })
+  const own = await cluster.listen()
+  assert.deepEqual(await toldAt(own[0]), ['proxy:19092', 'proxy:19093'])
+  assert.match(warnings(), /advertised.listeners sends clients to proxy:19092. If that does not lead here/)
 })
 
 test('an address that no client could use is refused, and listen can be called again', async (t) => {

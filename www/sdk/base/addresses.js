@@ -16,3 +16,6 @@ export function placeAt(address) {
   const [, ipv6, host = ipv6, port] = /^(?:\[([^\]]+)\]|([^:[\]\s]+)):(\d{1,5})$/.exec(address) ?? []
   return host ? [host, Number(port)] : null
 }
+
+/** The port of each broker, by its id. @param {number} first the port of broker 1; 0 for free ports */
+export const consecutivePorts = (first) => (/** @type {number} */ id) => first && first + id - 1

@@ -1,5 +1,5 @@
 // What every folder uses: errors, the checks of options, constants and versions. Needs neither a browser nor the wasm.
-export { PORT_MAX, addressOf, inUrl, placeAt } from './addresses.js'
+export { PORT_MAX, addressOf, consecutivePorts, inUrl, placeAt } from './addresses.js'
 export { asBytes, tagOf } from './bytes.js'
 export { because, coded, codedOf, isOfStorage } from './coded.js'
 export { NewerStateError, fieldsOf } from './commit-metadata.js'

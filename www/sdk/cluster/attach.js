@@ -1,7 +1,7 @@
 // Kafka clients outside the browser reach this page's brokers through `npx tabmq attach`. The command has the TCP ports
 // (node/ports/kafka/gate.js); this page tells it which to open, and passes its connections to the brokers.
-import { KafkaJSConnectionError, TabmqListenError, TabmqStartError, coded } from '../base/index.js'
-import { Listening, consecutivePorts, dial, relay } from '../net/index.js'
+import { KafkaJSConnectionError, TabmqListenError, TabmqStartError, coded, consecutivePorts } from '../base/index.js'
+import { Listening, dial, relay } from '../net/index.js'
 
 /**
  * Opens a port for each broker. Resolves when all are open.

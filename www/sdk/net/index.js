@@ -1,7 +1,7 @@
 // What carries Kafka's bytes: ports, sockets, and the WebSocket between a page and `npx tabmq`.
 export { clientPort } from './client-port.js'
 export { PortSocket } from './kafkajs-socket.js'
-export { Listening, consecutivePorts, isDown } from './listeners.js'
+export { Listening, isDown } from './listeners.js'
 export { queuesOver, serveAttached } from './queue-tunnel.js'
 export {
   AHEAD_BYTES,

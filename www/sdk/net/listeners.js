@@ -45,9 +45,6 @@ const PORT_WAIT_MS = 2000
  * @property {(port: number) => boolean} [isTaken] true if a broker has this port on any listener, even while it is down
  */
 
-/** @param {number} first the port of broker 1; 0 for free ports @returns {Plan['portOf']} */
-export const consecutivePorts = (first) => (id) => first && first + id - 1
-
 /** The ports of one listener. */
 export class Listening {
   #door

@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
-import { CONTAINER_HOSTS, isLocalName } from '../hosts.js'
+import { CONTAINER_HOSTS, isLocalName, isLoopback } from '../hosts.js'
 
 const HOSTS_FILE =
   process.platform === 'win32' ? `${process.env.SystemRoot}\\System32\\drivers\\etc\\hosts` : '/etc/hosts'
@@ -26,14 +26,15 @@ export class CertificateNames {
    * The host to tell a client. It is `address` if the certificate has no name that is known to lead there.
    * @param {string} address that the client has reached
    * @param {string} [serverName] from SNI. Java sends none for a name without a dot, such as localhost
+   * @param {string[]} [configured] the hosts in the brokers' advertised.listeners
    */
-  hostFor(address, serverName = '') {
+  hostFor(address, serverName = '', configured = []) {
     if (this.has(address)) return address
-    if (address !== '::1' && !isLocalName(address)) return this.has(serverName) ? serverName : address
+    if (!isLoopback(address)) return this.has(serverName) ? serverName : address
     const names = (this.#loopbackNames ??= loopbackNames().filter((name) => this.has(name)))
     // A client can also connect to 127.0.0.1, and ask for the certificate of a name that leads elsewhere.
     const asked = serverName.toLowerCase()
-    const leadsHere = isLocalName(asked) || names.includes(asked) || CONTAINER_HOSTS.includes(asked)
+    const leadsHere = isLocalName(asked) || [...names, ...configured, ...CONTAINER_HOSTS].includes(asked)
     return leadsHere && this.has(asked) ? asked : (names[0] ?? address)
   }
 }

@@ -1,8 +1,7 @@
 // The listeners that the brokers' configs describe, for a call of `listen` without the option `listeners`.
-import { PORT_MAX, addressOf } from '../../../base/index.js'
-import { consecutivePorts } from '../../../net/index.js'
+import { PORT_MAX, addressOf, consecutivePorts } from '../../../base/index.js'
 import { isLoopback } from '../hosts.js'
-import { advertising, repeated } from './advertised.js'
+import { advertising } from './advertised.js'
 import { advertisedBy, isForThisMachine, localPort, publishedPort } from './configured-address.js'
 import { itemsOf, listenersIn } from './listener-configs.js'
 import { LISTENERS_MAX } from './listener-option.js'
@@ -85,15 +84,12 @@ export function configuredListeners(config, options) {
       const listener = of(id)
       return listener ? portFor(listener) : 0
     }
-    // The containers of a compose file can all have the same port.
-    const isShared = repeated(ids.map(wantedOf).filter(Boolean)) !== undefined
-    const configuredPortOf = isShared ? consecutivePorts(wantedOf(1)) : wantedOf
     const isOverridden = isFirst && givenAdvertisedOf
     return {
       name,
       protocol,
       host: ownHost,
-      portOf: isFirst && port !== undefined ? consecutivePorts(port) : configuredPortOf,
+      portOf: isFirst && port !== undefined ? consecutivePorts(port) : withoutClashes(wantedOf),
       isMovable: !isFirst || (!command && port === undefined && localPort(configured) === undefined),
       advertisedOf: isOverridden ? givenAdvertisedOf : advertisedOf,
       configuredOf: isOverridden ? undefined : (id) => of(id)?.advertised,
@@ -101,11 +97,11 @@ export function configuredListeners(config, options) {
   }
 
   /** @param {Configured} listener */
-  const firstPort = (listener) =>
-    localPort(listener) ??
-    listener.port ??
-    (listener.published && listener.advertised?.port) ??
-    (command ? listener.defaultPort : 0)
+  function firstPort(listener) {
+    const { published, advertised, defaultPort } = listener
+    const inCompose = published && (published.get(defaultPort) ?? advertised?.port)
+    return localPort(listener) ?? listener.port ?? inCompose ?? (command ? defaultPort : 0)
+  }
   // Whoever moves the first listener does not want the configs' ports taken.
   const keepsPorts = port === undefined ? firstPort(chosen) !== 0 : port !== 0 && portsOf(chosen).includes(port)
   /** @param {Configured} listener */
@@ -188,6 +184,22 @@ function firstOf(listeners, { port, users, tls, command }) {
 /** @template T @param {T[]} items @param {((item: T) => boolean)[]} preferences the strongest first */
 const preferred = (items, preferences) =>
   preferences.reduce((left, isPreferred) => (left.some(isPreferred) ? left.filter(isPreferred) : left), items)
+
+/**
+ * The containers of a compose file can all have the same port. A broker then takes the first one after it that no broker
+ * before it has.
+ * @param {(id: number) => number} wantedOf @returns {(id: number) => number}
+ */
+const withoutClashes = (wantedOf) => (id) => {
+  const taken = new Set()
+  let port = 0
+  for (let one = 1; one <= id; one++) {
+    port = wantedOf(one)
+    while (port && taken.has(port)) port++
+    taken.add(port)
+  }
+  return port
+}
 
 /** @param {Configured} listener */
 const portsOf = (listener) => [localPort(listener), listener.port, listener.advertised?.port]

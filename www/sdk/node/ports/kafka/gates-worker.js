@@ -6,7 +6,10 @@ import { Gate } from './gate.js'
 import { serveCalls } from '../ports-calls.js'
 import { Security } from '../../security/index.js'
 
-/** What this thread knows of a listener. @typedef {{ host: string, hasTls: boolean, mustLogIn: boolean, alsoIpv6: boolean }} Served */
+/**
+ * What this thread knows of a listener. configuredHosts: as in `CertificateNames.hostFor`.
+ * @typedef {{ host: string, hasTls: boolean, mustLogIn: boolean, alsoIpv6: boolean, configuredHosts: string[] }} Served
+ */
 
 /** @type {{ listeners: Served[], secured: import('../../security/options.js').SecurityOptions }} */
 const { listeners, secured } = workerData
@@ -20,12 +23,12 @@ const securities = listeners.map(
 
 /** @param {number} listener @param {number} id */
 function newGate(listener, id) {
-  const { host, hasTls, mustLogIn, alsoIpv6 } = listeners[listener]
+  const { host, hasTls, mustLogIn, alsoIpv6, configuredHosts } = listeners[listener]
   /** @type {ConstructorParameters<typeof Gate>[1]} */
   function connect(client, address, serverName) {
     const acceptor = acceptors.get(id)
     if (!acceptor) throw new Error(`Broker ${id} is not running`)
-    const reached = hasTls && names ? names.hostFor(address, serverName) : address
+    const reached = hasTls && names ? names.hostFor(address, serverName, configuredHosts) : address
     const { port1, port2: end } = new MessageChannel()
     acceptor.postMessage({ end, host: client, reached, listener, mustLogIn }, [end])
     return port1

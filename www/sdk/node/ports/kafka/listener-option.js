@@ -1,6 +1,14 @@
 // The option `listeners` of `cluster.listen`.
-import { PORT_MAX, TabmqOptionError, addressOf, by, check, oneOf, whole } from '../../../base/index.js'
-import { consecutivePorts } from '../../../net/index.js'
+import {
+  PORT_MAX,
+  TabmqOptionError,
+  addressOf,
+  consecutivePorts,
+  by,
+  check,
+  oneOf,
+  whole,
+} from '../../../base/index.js'
 import { advertiseRule, advertising, repeated } from './advertised.js'
 import { PROTOCOLS, hasLogin, hasTls, protocolNamed, protocolWith } from './protocols.js'
 

@@ -1,7 +1,7 @@
 // The listeners of a cluster in Node. Each has a port for every broker, and its own protocol and advertised addresses.
 import { addressOf } from '../../../base/index.js'
 import { Listening } from '../../../net/index.js'
-import { EVERYWHERE, isLocalName, isLoopback } from '../hosts.js'
+import { EVERYWHERE, isLoopback } from '../hosts.js'
 import { Gates } from './gates.js'
 import { hasLogin, hasTls } from './protocols.js'
 
@@ -38,6 +38,7 @@ export class Listeners {
       hasTls: hasTls(listener.protocol),
       mustLogIn: hasLogin(listener.protocol),
       alsoIpv6: this.#mayNameLocalhost(listener),
+      configuredHosts: setting.ids.flatMap((id) => listener.configuredOf?.(id)?.host?.toLowerCase() ?? []),
     }))
     this.#gates = new Gates(served, { users, tls })
     const isTaken = (/** @type {number} */ port) => this.#all.some(({ ports }) => ports.has(port))
@@ -123,7 +124,7 @@ function addressWarnings({ name, host: own, advertisedOf, configuredOf }, ports)
       return `advertised.listeners sends clients to ${address}. If that does not lead here, set advertise (--advertise 127.0.0.1)`
     if (host || !configured.host || isLoopback(configured.host)) return []
     const instead = EVERYWHERE.includes(own) ? `port ${port} of the address that they have used` : address
-    return `listener ${name} sends clients to ${instead}, because ${addressOf(configured.host, configured.port)} may not lead here`
+    return `listener ${name} sends clients to ${instead}, because ${addressOf(configured.host, configured.port)} may not lead here. If it does, set advertise (--advertise)`
   })
   return warnings.slice(0, 1)
 }
@@ -135,7 +136,7 @@ function certificateWarnings({ name, host: own, protocol, advertisedOf }, ports,
   return [...hosts].flatMap((host) => {
     if (host) return names.has(host) ? [] : `the certificate does not name ${host}, which listener ${name} advertises`
     if (EVERYWHERE.includes(own) || names.has(own)) return []
-    const other = isLocalName(own) ? names.hostFor(own) : own
+    const other = names.hostFor(own)
     const advice = other === own ? 'Set advertise to a name that it has' : `Connect clients to ${other}`
     return `the certificate does not name ${own}, where listener ${name} listens. ${advice}`
   })
