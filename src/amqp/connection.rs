@@ -75,6 +75,7 @@ pub struct Connection {
     client: Client,
     /// Those of its port, until the login.
     port_users: Option<PortUsers>,
+    is_in_process: bool,
     understands_blocked: bool,
     understands_cancel: bool,
     splitter: Splitter,
@@ -101,6 +102,7 @@ impl Connection {
             state: State::Header,
             client: Client { name, protocol: Some("AMQP 0-9-1"), is_checked: true, ..Client::default() },
             port_users: None,
+            is_in_process: false,
             understands_blocked: false,
             understands_cancel: false,
             splitter: Splitter::default(),
@@ -121,6 +123,12 @@ impl Connection {
     /// Lets these users log in too, and not guest with the password guest. Call it before `receive`.
     pub fn set_port_users(&mut self, users: PortUsers) {
         self.port_users = Some(users);
+    }
+
+    /// Says that the host reports the client's end. The client may then be silent for any time, as in a hidden tab, whose timers are
+    /// slow. Call it before `receive`.
+    pub fn set_in_process(&mut self) {
+        self.is_in_process = true;
     }
 
     /// Received bytes, in chunks of any size. They are handled at once, unless the connection is blocked or has too many replies.
@@ -199,8 +207,9 @@ impl Connection {
         let is_reading = !matches!(self.stalled, Some((_, Stall::Blocked | Stall::Busy | Stall::Budget)))
             && !matches!(self.state, State::Draining { .. });
         let (received, written) = (self.received_bytes, self.outbox.written());
+        let must_hear = is_reading && !self.is_in_process;
         let due =
-            self.heartbeat.as_mut().map(|heartbeat| heartbeat.sample(now, received, written, is_reading));
+            self.heartbeat.as_mut().map(|heartbeat| heartbeat.sample(now, received, written, must_hear));
         if due == Some(Due::Timeout) || self.timeout.is_some_and(|timeout| timeout <= now) {
             return self.drop_socket();
         }
@@ -415,7 +424,7 @@ impl Connection {
                 self.understands_cancel = has("consumer_cancel_notify");
                 self.client.user = user;
                 self.client.is_checked = rights == handshake::Rights::ByPermissions;
-                self.outbox.method(0, &handshake::TUNE);
+                self.outbox.method(0, &handshake::tune(self.is_in_process));
                 self.state = State::Tuning;
             }
             Err(refusal) if refusal.code == Code::ACCESS_REFUSED && has("authentication_failure_close") => {

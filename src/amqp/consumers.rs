@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
-use tabmq_queues::{ConsumerId, DeliveryId};
-
-use crate::exception::{Code, Exception};
+use tabmq_queues::{ConsumerId, DeliveryId, Error, ErrorKind};
 
 #[derive(Debug, Clone)]
 struct Consumer {
@@ -79,10 +77,10 @@ impl Unacked {
         tag: u64,
         multiple: bool,
         mut take: impl FnMut(u64, DeliveryId),
-    ) -> Result<(), Exception> {
+    ) -> Result<(), Error> {
         let last = match self.by_tag.remove(&tag) {
             None if tag == 0 && multiple => None,
-            None => return Err(Code::PRECONDITION_FAILED.because(format!("unknown delivery tag {tag}"))),
+            None => return Err(ErrorKind::PreconditionFailed.because(format!("unknown delivery tag {tag}"))),
             id => id,
         };
         while multiple

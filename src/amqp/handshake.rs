@@ -23,12 +23,11 @@ const CAPABILITIES: [&str; 9] = [
     "direct_reply_to",
 ];
 
-/// The limits that the server proposes.
-pub const TUNE: Method = Method::ConnectionTune {
-    channel_max: CHANNELS_MAX,
-    frame_max: FRAME_BYTES_MAX,
-    heartbeat: HEARTBEAT_SECONDS,
-};
+/// The limits that the server proposes. A client in the same process needs no heartbeats.
+pub const fn tune(is_in_process: bool) -> Method {
+    let heartbeat = if is_in_process { 0 } else { HEARTBEAT_SECONDS };
+    Method::ConnectionTune { channel_max: CHANNELS_MAX, frame_max: FRAME_BYTES_MAX, heartbeat }
+}
 
 /// True for the protocol headers of AMQP 0-9-1 and 0-9.
 pub fn is_supported(header: &[u8]) -> bool {
@@ -71,6 +70,17 @@ pub enum Rights {
     ByPermissions,
 }
 
+impl Rights {
+    /// `None` if the login is refused. A port that has users refuses guest with the password guest, which everybody knows.
+    pub fn of(user: &str, password: &[u8], port: Option<&PortUsers>, queues: &Queues) -> Option<Self> {
+        match port.map(|port| port.check(user, password)) {
+            Some(Some(is_right)) => is_right.then_some(Self::All),
+            Some(None) if user == "guest" && password == b"guest" => None,
+            _ => queues.authenticate(user, password).then_some(Self::ByPermissions),
+        }
+    }
+}
+
 /// The user who has logged in. A wrong user or password is `ACCESS_REFUSED`.
 pub fn log_in(
     mechanism: &[u8],
@@ -87,12 +97,7 @@ pub fn log_in(
         _ => return Err(Code::COMMAND_INVALID.because("unknown authentication mechanism")),
     };
     let (user, password) = login.ok_or_else(|| Code::SYNTAX_ERROR.because("invalid response"))?;
-    let rights_of = |user: &str| match port.map(|port| port.check(user, &password)) {
-        Some(Some(is_right)) => is_right.then_some(Rights::All),
-        // Everybody knows this login.
-        Some(None) if user == "guest" && password == "guest" => None,
-        _ => queues.authenticate(user, &password).then_some(Rights::ByPermissions),
-    };
+    let rights_of = |user| Rights::of(user, &password, port, queues);
     match std::str::from_utf8(&user).ok().and_then(|user| Some((user, rights_of(user)?))) {
         Some((user, rights)) => Ok((user.into(), rights)),
         None => Err(Code::ACCESS_REFUSED.because(format!(
@@ -131,7 +136,7 @@ pub fn check_tune(channel_max: u16, frame_max: u32) -> Result<(), Exception> {
             _ => continue,
         };
         let text = format!("negotiated {field} = {value}{note} is {relation} allowed value ({bound})");
-        return Err(Code::NOT_ALLOWED.because(text).in_method(TUNE.id()));
+        return Err(Code::NOT_ALLOWED.because(text).in_method(tune(false).id()));
     }
     Ok(())
 }

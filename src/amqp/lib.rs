@@ -24,4 +24,5 @@ mod tests;
 mod topology;
 
 pub use connection::Connection;
-pub use handshake::RABBITMQ_VERSION;
+pub use consumers::Unacked;
+pub use handshake::{RABBITMQ_VERSION, Rights};

@@ -8,8 +8,7 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_queues::jms::SelectorBudget;
 use tabmq_queues::{ConnectionId, Output, PortUsers};
 
-use crate::limits::{PENDING_ANSWERS_MAX, UNREAD_BYTES_MAX, UNSENT_ANSWER_BYTES_MAX};
-use crate::link::Phase;
+use crate::limits::{HANDSHAKE_TIMEOUT, PENDING_ANSWERS_MAX, UNREAD_BYTES_MAX, UNSENT_ANSWER_BYTES_MAX};
 use crate::{Client, Context, Event, Link};
 
 /// What `Wire::read` has done.
@@ -65,7 +64,7 @@ pub struct Connection {
 impl Connection {
     /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`.
     pub fn new(now: Instant, id: ConnectionId, name: String, wire: Box<dyn Wire>) -> Self {
-        let (link, client) = (Link::new(now), Client::new(id, name));
+        let (link, client) = (Link::new(now, HANDSHAKE_TIMEOUT), Client::new(id, name));
         Self {
             wire,
             link,
@@ -86,10 +85,7 @@ impl Connection {
     /// Received bytes, in chunks of any size.
     pub fn receive(&mut self, bytes: &Bytes, context: &mut Context) {
         self.unreported += bytes.len();
-        self.link.heard_at = context.now;
-        if self.link.phase == Phase::Open {
-            self.link.input.extend_from_slice(bytes);
-        }
+        self.link.receive(context.now, bytes);
         self.read(context);
         if self.link.input.len() > UNREAD_BYTES_MAX {
             let text = format!("More than {UNREAD_BYTES_MAX} bytes wait to be read; keep to the window");
@@ -117,18 +113,14 @@ impl Connection {
     /// Sends a heartbeat, ends what has timed out, and reads on after `take_bytes` has made room.
     pub fn tick(&mut self, context: &mut Context) {
         let now = context.now;
-        // A client can't be heard while the server does not read.
         if matches!(self.stall, Some(Stall::Server | Stall::Budget)) {
-            self.link.heard_at = now;
+            self.link.excuse_silence(now);
         }
-        if self.link.ends_at().is_some_and(|at| at <= now) {
-            return self.link.close();
+        if self.link.tick(now) {
+            self.wire.heartbeat(&mut self.link.output);
         }
-        if self.link.beat_at().is_some_and(|at| at <= now) {
-            self.link.sent_at = now;
-            if self.link.output.is_empty() {
-                self.wire.heartbeat(&mut self.link.output);
-            }
+        if self.link.is_closed() {
+            return;
         }
         self.client.end_pulls(context);
         self.resume(context);
@@ -137,7 +129,7 @@ impl Connection {
     /// The socket is closed. What the client has sent still takes effect, also while blocked, since it need not wait for answers.
     pub fn end(&mut self, context: &mut Context) {
         self.link.is_blocked = false;
-        while self.link.phase == Phase::Open
+        while self.link.is_open()
             && self.wire.read(&mut self.link, &mut self.client, context) == Progress::Handled
         {}
         self.client.close(context);
@@ -149,10 +141,7 @@ impl Connection {
             return Some(self.now);
         }
         let renewal = (self.stall == Some(Stall::Budget)).then(|| self.budget.renewed_at());
-        [self.link.ends_at(), self.link.beat_at(), self.client.deadline(), renewal]
-            .into_iter()
-            .flatten()
-            .min()
+        [self.link.deadline(), self.client.deadline(), renewal].into_iter().flatten().min()
     }
 
     /// Moves the deadlines back after the process was paused.
@@ -167,8 +156,8 @@ impl Connection {
 
     /// All bytes to send. Take them only when the client can read them.
     pub fn take_bytes(&mut self) -> Vec<u8> {
-        (self.answer_bytes, self.link.sent_at) = (0, self.now);
-        std::mem::take(&mut self.link.output)
+        self.answer_bytes = 0;
+        self.link.take_output(self.now)
     }
 
     /// The number of received bytes that were used since the last call. Those of an incomplete frame count, which has its own limit.
@@ -178,12 +167,12 @@ impl Connection {
 
     /// True if the socket is to be closed after `take_bytes`. The server then calls `end` and `Queues::disconnect`.
     pub fn is_closed(&self) -> bool {
-        self.link.phase == Phase::Closed
+        self.link.is_closed()
     }
 
     fn resume(&mut self, context: &mut Context) {
         if matches!(self.stall, Some(Stall::Server | Stall::Budget)) {
-            self.link.heard_at = context.now;
+            self.link.excuse_silence(context.now);
         }
         if self.stall.is_some() { self.read(context) } else { self.write_events(context.now) }
     }
@@ -191,7 +180,7 @@ impl Connection {
     fn read(&mut self, context: &mut Context) {
         self.stall = loop {
             self.write_events(context.now);
-            if self.link.phase != Phase::Open {
+            if !self.link.is_open() {
                 self.link.input.clear();
                 break None;
             }

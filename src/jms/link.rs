@@ -3,13 +3,13 @@
 use bytes::{Buf, Bytes, BytesMut};
 use tabmq_base::time::{Duration, Instant, earliest};
 
-use crate::limits::{DRAIN_TIMEOUT, HANDSHAKE_TIMEOUT, HEARTBEAT_MIN};
+use crate::limits::{DRAIN_TIMEOUT, HEARTBEAT_MIN};
 
 /// A shorter frame is copied, so that it holds on to no large buffer.
 const COPIED_BELOW: usize = 64 << 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Phase {
+enum Phase {
     Open,
     /// What the client still sends is dropped.
     Draining,
@@ -25,28 +25,48 @@ pub struct Link {
     pub output: Vec<u8>,
     /// True while the server takes no messages.
     pub is_blocked: bool,
-    pub(crate) phase: Phase,
+    phase: Phase,
     /// The end of the handshake, or of draining.
     timeout: Option<Instant>,
     beat_after: Option<Duration>,
     silence_max: Option<Duration>,
-    pub(crate) sent_at: Instant,
-    pub(crate) heard_at: Instant,
+    sent_at: Instant,
+    heard_at: Instant,
 }
 
 impl Link {
-    pub(crate) fn new(now: Instant) -> Self {
+    /// The link of a new socket, which closes unless `end_handshake` comes within this time.
+    pub fn new(now: Instant, handshake_timeout: Duration) -> Self {
         Self {
             input: BytesMut::new(),
             output: Vec::new(),
             is_blocked: false,
             phase: Phase::Open,
-            timeout: Some(now + HANDSHAKE_TIMEOUT),
+            timeout: Some(now + handshake_timeout),
             beat_after: None,
             silence_max: None,
             sent_at: now,
             heard_at: now,
         }
+    }
+
+    /// Adds bytes of the client to the input, unless the link is draining or closed.
+    pub fn receive(&mut self, now: Instant, bytes: &[u8]) {
+        self.heard_at = now;
+        if self.is_open() {
+            self.input.extend_from_slice(bytes);
+        }
+    }
+
+    /// The server has not read until now, so it could not hear the client.
+    pub fn excuse_silence(&mut self, now: Instant) {
+        self.heard_at = now;
+    }
+
+    /// All bytes to send.
+    pub fn take_output(&mut self, now: Instant) -> Vec<u8> {
+        self.sent_at = now;
+        std::mem::take(&mut self.output)
     }
 
     /// Takes a frame from the input.
@@ -83,16 +103,44 @@ impl Link {
         (self.phase, self.timeout, self.beat_after, self.silence_max) = (Phase::Closed, None, None, None);
     }
 
-    pub(crate) fn beat_at(&self) -> Option<Instant> {
+    /// False while it is draining, too.
+    pub fn is_open(&self) -> bool {
+        self.phase == Phase::Open
+    }
+
+    /// True after `close`, or after a timeout.
+    pub fn is_closed(&self) -> bool {
+        self.phase == Phase::Closed
+    }
+
+    /// Closes the link if it has timed out. Returns true if the protocol is to write a heartbeat.
+    pub fn tick(&mut self, now: Instant) -> bool {
+        if self.ends_at().is_some_and(|at| at <= now) {
+            self.close();
+        }
+        let is_due = self.beat_at().is_some_and(|at| at <= now);
+        if is_due {
+            self.sent_at = now;
+        }
+        is_due && self.output.is_empty()
+    }
+
+    /// When `tick` is due.
+    pub fn deadline(&self) -> Option<Instant> {
+        earliest(self.ends_at(), self.beat_at())
+    }
+
+    /// Moves the deadlines back after the process was paused.
+    pub fn postpone(&mut self, by: Duration) {
+        self.timeout = self.timeout.map(|timeout| timeout + by);
+        self.heard_at = self.heard_at + by;
+    }
+
+    fn beat_at(&self) -> Option<Instant> {
         self.beat_after.map(|after| self.sent_at + after)
     }
 
-    pub(crate) fn ends_at(&self) -> Option<Instant> {
+    fn ends_at(&self) -> Option<Instant> {
         earliest(self.timeout, self.silence_max.map(|most| self.heard_at + most))
-    }
-
-    pub(crate) fn postpone(&mut self, by: Duration) {
-        self.timeout = self.timeout.map(|timeout| timeout + by);
-        self.heard_at = self.heard_at + by;
     }
 }

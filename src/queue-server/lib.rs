@@ -25,7 +25,7 @@ mod topics;
 
 pub use host::{Input, JOURNAL_TOPIC, Options, Output, SocketId, State, WINDOW_BYTES};
 pub use journal::Damage;
-pub use protocol::ProtocolKind;
+pub use protocol::{Peer, ProtocolKind};
 pub use server::Server;
 pub use sockets::CONNECTIONS_MAX;
 pub use tabmq_queues::PortUsers;

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_jms::{Context, Wire};
 use tabmq_queues::{ConnectionId, Output, PortUsers};
+use tabmq_stomp::rabbitmq;
 
 /// What a client speaks. The host says so, since only AMQP asks for a password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -14,6 +15,24 @@ pub enum ProtocolKind {
     Stomp,
     /// The protocol of ActiveMQ's JMS client.
     OpenWire,
+}
+
+/// What the host knows of a new socket.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Peer {
+    /// What the client speaks.
+    pub kind: ProtocolKind,
+    /// If it speaks STOMP, it does so in RabbitMQ's dialect instead of ActiveMQ's.
+    pub has_rabbitmq_dialect: bool,
+    /// The host reports the client's end in any case, so AMQP and STOMP need no heartbeats.
+    pub is_in_process: bool,
+}
+
+impl From<ProtocolKind> for Peer {
+    fn from(kind: ProtocolKind) -> Self {
+        Self { kind, has_rabbitmq_dialect: false, is_in_process: false }
+    }
 }
 
 /// Why publishers must wait.
@@ -30,14 +49,29 @@ pub struct Block {
 pub enum Protocol {
     Amqp(Box<tabmq_amqp::Connection>),
     Jms(Box<tabmq_jms::Connection>),
+    RabbitMqStomp(Box<rabbitmq::Connection>),
 }
 
 impl Protocol {
     /// The protocol of a new socket. `name` has its addresses.
-    pub fn new(now: Instant, id: ConnectionId, name: String, kind: ProtocolKind) -> Self {
-        let wire: Box<dyn Wire> = match kind {
-            ProtocolKind::Amqp => return Self::Amqp(Box::new(tabmq_amqp::Connection::new(now, id, name))),
-            ProtocolKind::Stomp => Box::<tabmq_stomp::Stomp>::default(),
+    pub fn new(now: Instant, id: ConnectionId, name: String, peer: Peer) -> Self {
+        let wire: Box<dyn Wire> = match peer.kind {
+            ProtocolKind::Amqp => {
+                let mut amqp = tabmq_amqp::Connection::new(now, id, name);
+                if peer.is_in_process {
+                    amqp.set_in_process();
+                }
+                return Self::Amqp(Box::new(amqp));
+            }
+            ProtocolKind::Stomp if peer.has_rabbitmq_dialect => {
+                return Self::RabbitMqStomp(Box::new(rabbitmq::Connection::new(
+                    now,
+                    id,
+                    name,
+                    peer.is_in_process,
+                )));
+            }
+            ProtocolKind::Stomp => Box::new(tabmq_stomp::Stomp::new(peer.is_in_process)),
             ProtocolKind::OpenWire => Box::<tabmq_openwire::OpenWire>::default(),
         };
         Self::Jms(Box::new(tabmq_jms::Connection::new(now, id, name, wire)))
@@ -48,6 +82,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.set_port_users(users),
             Self::Jms(jms) => jms.set_port_users(users),
+            Self::RabbitMqStomp(stomp) => stomp.set_port_users(users),
         }
     }
 
@@ -56,6 +91,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.receive(context.now, bytes, context.queues),
             Self::Jms(jms) => jms.receive(&bytes, context),
+            Self::RabbitMqStomp(stomp) => stomp.receive(context.now, &bytes, context.queues),
         }
     }
 
@@ -64,6 +100,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.output(context.now, output, context.queues),
             Self::Jms(jms) => jms.output(output, context),
+            Self::RabbitMqStomp(stomp) => stomp.output(context.now, output, context.queues),
         }
     }
 
@@ -75,6 +112,7 @@ impl Protocol {
                 amqp.set_blocked(context.now, block.map(|it| it.reason), is_alarm, context.queues)
             }
             Self::Jms(jms) => jms.set_blocked(block.is_some(), context),
+            Self::RabbitMqStomp(stomp) => stomp.set_blocked(context.now, block.is_some(), context.queues),
         }
     }
 
@@ -83,6 +121,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.is_held_up(),
             Self::Jms(jms) => jms.is_held_up(),
+            Self::RabbitMqStomp(stomp) => stomp.is_held_up(),
         }
     }
 
@@ -91,13 +130,16 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.tick(context.now, context.queues),
             Self::Jms(jms) => jms.tick(context),
+            Self::RabbitMqStomp(stomp) => stomp.tick(context.now, context.queues),
         }
     }
 
     /// The socket is closed. Takes the connection from the queues.
     pub fn end(&mut self, id: ConnectionId, context: &mut Context) {
-        if let Self::Jms(jms) = self {
-            jms.end(context);
+        match self {
+            Self::Amqp(_) => {}
+            Self::Jms(jms) => jms.end(context),
+            Self::RabbitMqStomp(stomp) => stomp.end(context.queues),
         }
         context.queues.disconnect(id);
     }
@@ -107,6 +149,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.deadline(),
             Self::Jms(jms) => jms.deadline(),
+            Self::RabbitMqStomp(stomp) => stomp.deadline(),
         }
     }
 
@@ -115,6 +158,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.postpone(by),
             Self::Jms(jms) => jms.postpone(by),
+            Self::RabbitMqStomp(stomp) => stomp.postpone(by),
         }
     }
 
@@ -123,6 +167,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.unsent_bytes(),
             Self::Jms(jms) => jms.unsent_bytes(),
+            Self::RabbitMqStomp(stomp) => stomp.unsent_bytes(),
         }
     }
 
@@ -131,6 +176,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.take_bytes().into(),
             Self::Jms(jms) => jms.take_bytes().into(),
+            Self::RabbitMqStomp(stomp) => stomp.take_bytes().into(),
         }
     }
 
@@ -139,6 +185,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.take_read(),
             Self::Jms(jms) => jms.take_read(),
+            Self::RabbitMqStomp(stomp) => stomp.take_read(),
         }
     }
 
@@ -147,6 +194,7 @@ impl Protocol {
         match self {
             Self::Amqp(amqp) => amqp.is_closed(),
             Self::Jms(jms) => jms.is_closed(),
+            Self::RabbitMqStomp(stomp) => stomp.is_closed(),
         }
     }
 }

@@ -14,7 +14,7 @@ use tabmq_queues::{ConnectionId, PortUsers, Queues};
 use crate::brokers::{Brokers, Owner, renumbered};
 use crate::host::{Input, Options, Output, SocketId, State};
 use crate::journal::{Damage, End, Journal, Stall};
-use crate::protocol::Block;
+use crate::protocol::{Block, Peer};
 use crate::requests::{Requests, unavailable};
 use crate::sockets::Sockets;
 use crate::topics::Topics;
@@ -93,7 +93,7 @@ impl Server {
     /// Takes one input.
     pub fn take(&mut self, now: Instant, input: Input) {
         self.set_time(now);
-        let is_open = self.stop_at.is_none() && !self.has_ended();
+        let is_open = self.is_open();
         match input {
             Input::Kafka(input) => match self.brokers.route(&input) {
                 Some((Owner::Journal, conn)) => drop(self.net.take::<()>(now, renumbered(input, conn))),
@@ -101,13 +101,7 @@ impl Server {
                 Some((Owner::Producer, conn)) => self.topics.take_for_producer(now, renumbered(input, conn)),
                 None => {}
             },
-            Input::Accepted(id, name, kind) => {
-                self.connections += 1;
-                if !(is_open && self.sockets.accept(id, ConnectionId(2 * self.connections - 1), name, kind)) {
-                    self.outputs.push_back(Output::Close(id));
-                }
-                self.start_waiting();
-            }
+            Input::Accepted(id, name, kind) => self.accept(now, id, name, kind.into()),
             Input::Bytes(id, bytes) => self.receive(id, bytes),
             Input::Written(id, bytes) => {
                 if let Some(queues) = &mut self.queues {
@@ -136,8 +130,20 @@ impl Server {
         }
     }
 
-    /// Tells the users of the port that a client came through, after `Input::Accepted` and before the client's bytes. STOMP and
-    /// OpenWire then let only these log in. AMQP also lets in the users of the journal, but not guest with the password guest.
+    /// As `Input::Accepted`, with all that the host knows of the client.
+    pub fn accept(&mut self, now: Instant, socket: SocketId, name: String, peer: Peer) {
+        self.set_time(now);
+        self.connections += 1;
+        if !(self.is_open()
+            && self.sockets.accept(socket, ConnectionId(2 * self.connections - 1), name, peer))
+        {
+            self.outputs.push_back(Output::Close(socket));
+        }
+        self.start_waiting();
+    }
+
+    /// Tells the users of the port that a client came through, after `Input::Accepted` and before the client's bytes. ActiveMQ's
+    /// protocols then let only these log in. RabbitMQ's also let in the users of the journal, but not guest with the password guest.
     pub fn set_port_users(&mut self, socket: SocketId, users: PortUsers) {
         self.sockets.set_port_users(socket, users);
     }
@@ -189,6 +195,10 @@ impl Server {
     /// What was found wrong with the journal since the last call.
     pub fn take_damage(&mut self) -> Vec<Damage> {
         self.journal.take_damage()
+    }
+
+    fn is_open(&self) -> bool {
+        self.stop_at.is_none() && !self.has_ended()
     }
 
     fn has_ended(&self) -> bool {

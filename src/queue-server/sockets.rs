@@ -9,7 +9,7 @@ use tabmq_jms::{Broker, Context};
 use tabmq_queues::{ConnectionId, PortUsers, Queues};
 
 use crate::host::{Output, SocketId, WINDOW_BYTES};
-use crate::protocol::{Block, Protocol, ProtocolKind};
+use crate::protocol::{Block, Peer, Protocol};
 
 /// The most sockets. Another one is closed at once.
 pub const CONNECTIONS_MAX: usize = 10_000;
@@ -35,7 +35,7 @@ struct Socket {
 struct Waiting {
     id: SocketId,
     name: String,
-    kind: ProtocolKind,
+    peer: Peer,
     users: Option<PortUsers>,
     received: Vec<Bytes>,
 }
@@ -56,17 +56,11 @@ pub struct Sockets {
 
 impl Sockets {
     /// Adds a socket, which waits for `start`. False if there are too many.
-    pub fn accept(
-        &mut self,
-        id: SocketId,
-        connection: ConnectionId,
-        name: String,
-        kind: ProtocolKind,
-    ) -> bool {
+    pub fn accept(&mut self, id: SocketId, connection: ConnectionId, name: String, peer: Peer) -> bool {
         let has_room = self.connections.len() < CONNECTIONS_MAX;
         if has_room {
             self.connections.insert(id, connection);
-            self.waiting.insert(connection, Waiting { id, name, kind, users: None, received: Vec::new() });
+            self.waiting.insert(connection, Waiting { id, name, peer, users: None, received: Vec::new() });
         }
         has_room
     }
@@ -84,8 +78,8 @@ impl Sockets {
     /// Begins to serve the oldest waiting socket. Returns it with the bytes that it has received.
     pub fn start(&mut self, now: Instant) -> Option<(SocketId, Vec<Bytes>)> {
         let connection = *self.waiting.keys().next()?;
-        let Waiting { id, name, kind, users, received } = self.waiting.remove(&connection)?;
-        let mut protocol = Protocol::new(now, connection, name, kind);
+        let Waiting { id, name, peer, users, received } = self.waiting.remove(&connection)?;
+        let mut protocol = Protocol::new(now, connection, name, peer);
         if let Some(users) = users {
             protocol.set_port_users(users);
         }

@@ -12,7 +12,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
-use tabmq_queue_server::{Input, Options, Output, PortUsers, ProtocolKind, Server, SocketId};
+use tabmq_queue_server::{Input, Options, Output, Peer, PortUsers, ProtocolKind, Server, SocketId};
 
 pub use sink::Sink;
 pub use tabmq_sasl_web::SaslLoginHost;
@@ -71,14 +71,17 @@ impl QueueServer {
         self.take(now, Input::Kafka(ClientInput::Tick));
     }
 
-    /// A client has connected. `name` is the connection's in the management API. `protocol`: `amqp`, `stomp` or `openwire`.
-    pub fn accepted(&mut self, now: f64, socket: u32, name: String, protocol: &str) {
-        let kind = match protocol {
-            "stomp" => ProtocolKind::Stomp,
+    /// A client has connected. `name` is the connection's in the management API. `protocol`: `amqp`, `stomp`,
+    /// `rabbitmq-stomp` or `openwire`.
+    pub fn accepted(&mut self, now: f64, socket: u32, name: String, protocol: &str, is_in_process: bool) {
+        let mut peer = Peer::from(match protocol {
+            "stomp" | "rabbitmq-stomp" => ProtocolKind::Stomp,
             "openwire" => ProtocolKind::OpenWire,
             _ => ProtocolKind::Amqp,
-        };
-        self.take(now, Input::Accepted(SocketId(socket), name, kind));
+        });
+        peer.has_rabbitmq_dialect = protocol == "rabbitmq-stomp";
+        peer.is_in_process = is_in_process;
+        self.server.accept(instant(now), SocketId(socket), name, peer);
     }
 
     /// The users of the port that a client came through, before its bytes.

@@ -1,6 +1,6 @@
 //! Every setting that the queue server accepts, with its effect or its warning. A setting that is not listed warns as unknown.
 //!
-//! docs/RABBITMQ.md and docs/ACTIVEMQ.md show this table. `UPDATE_DOCS=1 cargo test -p tabmq-queues --lib audit` writes it there.
+//! docs/RABBITMQ.md, docs/STOMP.md and docs/ACTIVEMQ.md show this table. `UPDATE_DOCS=1 cargo test -p tabmq-queues --lib audit` writes it there.
 
 use Place::*;
 
@@ -28,6 +28,8 @@ pub enum Place {
     Nack,
     /// A part of a STOMP destination.
     Destination,
+    /// A header of SUBSCRIBE in RabbitMQ's dialect of STOMP. The places above are those of ActiveMQ's.
+    RabbitMqSubscribe,
     /// An option of an OpenWire consumer.
     OpenWire,
 }
@@ -63,7 +65,8 @@ impl Row {
 const RETENTION: &str =
     "A stream sets it only when it creates its topic. Change the topic's configs instead.";
 const BOOLEAN: &str = "It must be `true` or `false`.";
-const DIALECT: &str = "It belongs to RabbitMQ's STOMP plugin, and tabmq follows ActiveMQ.";
+const DIALECT: &str =
+    "It needs RabbitMQ's dialect: set `stompDialect: 'rabbitmq'` or `--stomp-dialect rabbitmq`.";
 
 #[rustfmt::skip]
 const SETTINGS: &[Row] = &[
@@ -117,7 +120,7 @@ const SETTINGS: &[Row] = &[
     works(Connect, "accept-version heart-beat client-id", "Set the version, the heartbeats and the JMS client id."),
     works(Connect, "login passcode", "Log in to a port that has users.")
         .unless("A port without users checks neither the password nor the permissions of a user from the definitions."),
-    works(Connect, "host", "May be any host name.").unless("It can't choose a virtual host: STOMP always uses `/`."),
+    works(Connect, "host", "May be any host name.").unless("It chooses a virtual host only with `stompDialect: 'rabbitmq'` or `--stomp-dialect rabbitmq`."),
     works(Publish, "destination transaction expires priority timestamp type correlation-id reply-to amq-msg-type", "Work as in ActiveMQ."),
     works(Publish, "persistent", "Stores the message in the journal.").unless("It must be `true` or `false`, in lower case."),
     ignored(Publish, "transformation", "tabmq does not convert message bodies."),
@@ -128,8 +131,24 @@ const SETTINGS: &[Row] = &[
     ignored(Subscribe, "transformation activemq.retroactive activemq.maximumPendingMessageLimit activemq.dispatchAsync", "tabmq does not implement it."),
     ignored(Subscribe, "prefetch-count durable auto-delete x-queue-name", DIALECT),
     ignored(Nack, "requeue", DIALECT),
-    ignored(Destination, "/exchange/ /amq/queue/", "tabmq follows ActiveMQ, so RabbitMQ's prefix becomes part of a queue's name."),
-    ignored(Destination, "?option=value", "Destination options become part of the name. Use the `activemq.` headers instead."),
+    ignored(Destination, "/exchange/ /amq/queue/ /reply-queue/", DIALECT),
+    works(Destination, "consumer.prefetchSize consumer.priority consumer.selector", "Work like the headers of SUBSCRIBE."),
+    works(Destination, "consumer.exclusive consumer.noLocal", "Work like the headers of SUBSCRIBE.").unless(BOOLEAN),
+    ignored(Destination, "consumer.retroactive consumer.maximumPendingMessageLimit consumer.dispatchAsync", "tabmq does not implement it."),
+
+    works(RabbitMqSubscribe, "destination id ack prefetch-count x-priority x-stream-filter", "Work as in RabbitMQ."),
+    works(RabbitMqSubscribe, "x-stream-match-unfiltered", "Also delivers messages without a filter value.").unless(BOOLEAN),
+    works(RabbitMqSubscribe, "x-stream-offset", "Chooses where to start in a stream.")
+        .unless("It must be `first`, `last`, `next`, `offset=N` or `timestamp=SECONDS`."),
+    works(RabbitMqSubscribe, "x-queue-name", "Names the subscription's queue.").unless("It applies only to `/topic` and `/exchange`."),
+    works(RabbitMqSubscribe, "durable persistent auto-delete exclusive x-queue-type x-expires x-message-ttl x-max-length x-max-length-bytes x-max-priority \
+        x-dead-letter-exchange x-dead-letter-routing-key x-max-age x-stream-max-segment-size-bytes x-stream-filter-size-bytes", "Describe the queue to declare.")
+        .unless("`/amq/queue` and `/reply-queue` declare no queue."),
+    ignored(RabbitMqSubscribe, "x-overflow x-delivery-limit x-dead-letter-strategy x-consumer-timeout x-single-active-consumer",
+        "As in RabbitMQ, STOMP can't set this argument. Declare the queue in the definitions, and use `/amq/queue`."),
+    ignored(RabbitMqSubscribe, "selector browser activemq.prefetchSize activemq.subscriptionName activemq.exclusive activemq.noLocal activemq.priority",
+        "It belongs to ActiveMQ's dialect, which is the default of `stompDialect` and `--stomp-dialect`."),
+
     ignored(OpenWire, "retroactive maximumPendingMessageLimit", "tabmq does not implement it."),
 ];
 
@@ -148,11 +167,12 @@ mod tests {
             Binding => ("RABBITMQ", "binding"),
             Consumer => ("RABBITMQ", "consumer"),
             Definitions => ("RABBITMQ", "definitions"),
-            Connect => ("ACTIVEMQ", "CONNECT"),
-            Publish => ("ACTIVEMQ", "SEND"),
-            Subscribe => ("ACTIVEMQ", "SUBSCRIBE"),
-            Nack => ("ACTIVEMQ", "NACK"),
-            Destination => ("ACTIVEMQ", "STOMP destination"),
+            Connect => ("STOMP", "ActiveMQ: CONNECT"),
+            Publish => ("STOMP", "ActiveMQ: SEND"),
+            Subscribe => ("STOMP", "ActiveMQ: SUBSCRIBE"),
+            Nack => ("STOMP", "ActiveMQ: NACK"),
+            Destination => ("STOMP", "ActiveMQ: destination"),
+            RabbitMqSubscribe => ("STOMP", "RabbitMQ: SUBSCRIBE"),
             OpenWire => ("ACTIVEMQ", "OpenWire consumer"),
         }
     }
@@ -165,7 +185,7 @@ mod tests {
 
     #[test]
     fn the_docs_have_the_table() {
-        for page in ["RABBITMQ", "ACTIVEMQ"] {
+        for page in ["RABBITMQ", "STOMP", "ACTIVEMQ"] {
             let path = format!("{}/../../docs/{page}.md", env!("CARGO_MANIFEST_DIR"));
             let text = std::fs::read_to_string(&path).unwrap();
             let (before, rest) = text.split_once(HEAD).unwrap();

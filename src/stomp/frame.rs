@@ -30,6 +30,11 @@ impl Version {
     pub fn as_str(self) -> &'static str {
         ["1.0", "1.1", "1.2"][self as usize]
     }
+
+    /// `STOMP 1.2`, as the management API lists a connection.
+    pub(crate) fn protocol(self) -> &'static str {
+        ["STOMP 1.0", "STOMP 1.1", "STOMP 1.2"][self as usize]
+    }
 }
 
 /// A frame.

@@ -1,15 +1,13 @@
-//! STOMP 1.0 to 1.2, with the headers and meanings of ActiveMQ Classic.
+//! STOMP 1.0 to 1.2, in the dialects of ActiveMQ Classic and of RabbitMQ.
 //!
-//! `frame` is the wire format, for either side. `Stomp` is the server's side, for a `tabmq_jms::Connection`.
+//! `frame` is the wire format, for either side and both dialects. `Stomp` is the server's side of ActiveMQ's dialect, for a
+//! `tabmq_jms::Connection`. `rabbitmq::Connection` is that of RabbitMQ's.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
-mod audit;
-mod commands;
-mod destinations;
+mod activemq;
 pub mod frame;
-mod message;
-mod server;
+pub mod rabbitmq;
 
-pub use server::Stomp;
+pub use activemq::Stomp;

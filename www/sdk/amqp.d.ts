@@ -15,12 +15,22 @@ export function openQueues(options: JournalOptions): Promise<Queues>
  * The option `webSocketFactory` of `@stomp/stompjs`: each socket speaks STOMP with the queue server. With a cluster, the
  * first socket opens its queues.
  */
-export function webSocketFactory(source: Cluster | Queues): () => InstanceType<WebSocketClass>
+export function webSocketFactory(source: Cluster | Queues, options?: StompOptions): () => InstanceType<WebSocketClass>
+
+/** Whose destinations and headers STOMP has. */
+export type StompDialect = 'activemq' | 'rabbitmq'
+
+export interface StompOptions {
+  /** Default: that of `openQueues`. */
+  stompDialect?: StompDialect
+}
 
 /** What a connection speaks. 'stomp' is STOMP in ActiveMQ's dialect. */
 export type Protocol = 'amqp' | 'stomp' | 'rabbitmq-stomp' | 'openwire'
 
 export interface QueuesOptions {
+  /** The dialect of each `webSocketFactory` that names none. Ports have their own option. Default: 'activemq'. */
+  stompDialect?: StompDialect
   /** RabbitMQ's definitions.json, parsed or as text. They are imported now, and again after each `cluster.reset()` while these queues are open. */
   definitions?: Definitions | string
   /** The most bytes of stored messages in memory: 1 MiB to 1 GiB. Default: 16 MiB. */
@@ -97,10 +107,13 @@ export interface Queues extends AsyncDisposable {
    * `WebSocket`: `install` makes that one use this class for one URL, by default `ws://tabmq`, and returns its undo.
    */
   readonly WebSocket: WebSocketClass & { install(url?: string | URL): () => void }
+  /** The latest option `stompDialect` of `openQueues`. */
+  readonly stompDialect: StompDialect
   /**
    * A connection, by default for AMQP. The port carries, both ways: an ArrayBuffer of bytes; a number, for so many more bytes
    * that were read; and `null`, which closes it. Each end waits while 1 MiB of its bytes is not reported as read.
-   * @param name of the connection in the management API, up to 255 characters
+   * @param name of the connection in the management API, up to 255 characters. A connection without one counts as part of
+   *   this program, and needs no heartbeats
    */
   connect(name?: string, protocol?: Protocol): InstanceType<typeof MessagePort>
   /**

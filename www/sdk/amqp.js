@@ -14,5 +14,5 @@ export function openQueues(cluster, options) {
   return openOnCluster(cluster, options)
 }
 
-/** @param {unknown} source */
-export const webSocketFactory = (source) => stompSockets(source, openQueues)
+/** @param {unknown} source @param {unknown} [options] */
+export const webSocketFactory = (source, options = {}) => stompSockets(source, options, openQueues)

@@ -155,7 +155,13 @@ fn step_json(step: &Step) -> Json {
 }
 
 fn party_json(party: &Party) -> Json {
-    json!({ "id": party.connection.0, "name": &*party.name, "named": party.is_named, "protocol": party.protocol })
+    json!({
+        "id": party.connection.0,
+        "name": &*party.name,
+        "named": party.is_named,
+        "protocol": party.protocol,
+        "jms": party.is_jms,
+    })
 }
 
 fn counts_json(counts: Counts) -> Json {

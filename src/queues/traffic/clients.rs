@@ -6,6 +6,7 @@ use std::sync::Arc;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 
+use crate::jms::CLIENT_ID;
 use crate::{Client, ConnectionId, Name, Value};
 
 /// The most closed connections that are remembered.
@@ -31,6 +32,8 @@ pub struct Party {
     pub is_named: bool,
     /// `None` for the management API.
     pub protocol: Option<&'static str>,
+    /// True for OpenWire, and for STOMP in ActiveMQ's dialect.
+    pub is_jms: bool,
     /// Its virtual host.
     pub vhost: Name,
 }
@@ -109,6 +112,7 @@ impl Party {
             name: given.unwrap_or(&client.name).chars().take(NAME_CHARS_MAX).collect(),
             is_named: given.is_some(),
             protocol: client.protocol,
+            is_jms: client.properties.get(CLIENT_ID).is_some(),
             vhost: client.vhost.clone(),
         }
     }
@@ -134,7 +138,7 @@ impl Clients {
         self.all.get(&connection)
     }
 
-    /// The messages of all clients of AMQP, or of STOMP and OpenWire.
+    /// The messages of all clients of RabbitMQ's protocols, or of ActiveMQ's.
     pub fn total(&self, is_jms: bool) -> Counts {
         self.totals[usize::from(is_jms)]
     }
@@ -162,7 +166,7 @@ impl Clients {
             self.closed.retain(|other| *other != connection);
         }
         count(&mut traffic.counts);
-        let is_jms = client.protocol.map_or(place.is_jms, |protocol| !protocol.starts_with("AMQP"));
+        let is_jms = client.protocol.map_or(place.is_jms, |_| traffic.party.is_jms);
         count(&mut self.totals[usize::from(is_jms)]);
         let is_meant =
             |flow: &Flow| flow.exchange.as_ref() == place.exchange && flow.name.as_bytes() == place.name;

@@ -70,7 +70,7 @@ test('each protocol warns on the console of what it ignores, and a reset does no
   defer(t, () => stomp.socket.destroy())
   const ofSubscribe = { ack: 'manual', browser: 'yes', 'prefetch-count': 1, 'activemq.retroactive': true, other: 1 }
   const ofSend = { persistent: 'True', transformation: 'jms-map-json', JMSXUserID: 'ann' }
-  await stomp.call('SUBSCRIBE', { id: 1, destination: '/queue/a?consumer.prefetchSize=1', ...ofSubscribe })
+  await stomp.call('SUBSCRIBE', { id: 1, destination: '/queue/a?consumer.dispatchAsync=false', ...ofSubscribe })
   await stomp.call('SEND', { destination: '/exchange/x/key', ...ofSend })
   await stomp.call('SUBSCRIBE', { id: 2, destination: '/queue/b', ack: 'client' })
   await stomp.call('SEND', { destination: '/queue/b', timestamp: 5, own: 'header' })
@@ -91,7 +91,17 @@ test('each protocol warns on the console of what it ignores, and a reset does no
   await openWire(String(urls.openwireUrl), `050000000201${consumer.join('')}${'00'.repeat(7)}`)
 
   const expected = [
-    ...['ha-mode', 'a shovel', 'cacheBytes', 'x-typo', 'no-local', 'host', 'login', '?option=value', '/exchange/'],
+    ...[
+      'ha-mode',
+      'a shovel',
+      'cacheBytes',
+      'x-typo',
+      'no-local',
+      'host',
+      'login',
+      '/exchange/',
+      'consumer.dispatchAsync',
+    ],
     ...[...Object.keys({ ...ofSubscribe, ...ofSend }), 'requeue', 'maximumPendingMessageLimit', 'retroactive'],
   ]
   await until('the last warning is printed', () => warned().includes('retroactive'))

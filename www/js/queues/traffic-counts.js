@@ -25,8 +25,8 @@ export const keyOf = (client, { exchange, name }) => JSON.stringify([client.id, 
 /** @param {Flow} flow */
 export const totalOf = ({ exchange, counts }) => (exchange === null ? counts.delivered : counts.published)
 
-/** True for a client of STOMP or OpenWire. @param {{ protocol: string | null }} client */
-export const isJms = ({ protocol }) => protocol !== null && !protocol.startsWith('AMQP')
+/** True for one of ActiveMQ's clients. @param {{ jms: boolean }} client */
+export const isJms = ({ jms }) => jms
 
 /** @returns {Promise<AllCounts>} */
 export const askCounts = () => server.api('GET', 'tabmq/traffic/counts')

@@ -27,6 +27,8 @@ export interface Client {
   named: boolean
   /** Null for the management API. */
   protocol: string | null
+  /** True for OpenWire, and for STOMP in ActiveMQ's dialect. */
+  jms: boolean
 }
 
 export interface Origin {

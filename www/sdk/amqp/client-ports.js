@@ -25,11 +25,11 @@ export class ClientPorts {
   }
 
   /** @param {MessagePort} port @param {Extract<import('./messages.js').ToWorker, { type: 'accept' }>} client */
-  accept(port, { tab, name, protocol }) {
+  accept(port, { tab, name, protocol, isInProcess = false }) {
     const socket = (this.#last = (this.#last + 1) >>> 0)
     const client = { port, tab, ahead: 0, read: 0, unconfirmed: 0 }
     this.#clients.set(socket, client)
-    this.#take((server, now) => server.accepted(now, socket, name, protocol))
+    this.#take((server, now) => server.accepted(now, socket, name, protocol, isInProcess))
     port.onmessage = ({ data }) => this.#heard(socket, client, data)
     // Node reports a port whose other end was closed without a `null`.
     port.addEventListener('close', () => this.#drop(socket))

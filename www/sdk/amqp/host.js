@@ -80,8 +80,9 @@ export class Host {
         return this.#link.post({ to: from, type: 'state', ...this.#supervisor.change })
       case 'connect':
         return this.#withServer((server) => {
+          const { name, protocol, isInProcess } = message
           if (server && port && this.#tabs.has(from))
-            server.post({ type: 'accept', tab: from, name: message.name, protocol: message.protocol }, [port])
+            server.post({ type: 'accept', tab: from, name, protocol, isInProcess }, [port])
           else if (port) refuse(port)
         })
       case 'part':

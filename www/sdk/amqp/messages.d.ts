@@ -1,7 +1,7 @@
 // The messages between the tabs that have opened the queues, the tab that hosts the queue server, and the server's
 // worker. Those between tabs pass through the cluster's owner (tabs/queue-router.js). A transferred port is beside the
 // message.
-import type { JournalDamage, Protocol, QueuesState, StateChange } from '../amqp.js'
+import type { JournalDamage, Protocol, QueuesState, StateChange, StompDialect } from '../amqp.js'
 
 /** A request of the management API. `body` is JSON, or empty. */
 export interface ApiRequest {
@@ -52,8 +52,8 @@ export type FromRouter =
 export type ToHost =
   /** The first message to each host, and again when `traces` or `records` changes. */
   | { type: 'hello'; traces: boolean; records?: boolean }
-  /** With the server's end of a client's connection. */
-  | { type: 'connect'; name: string; protocol: Protocol }
+  /** With the server's end of a client's connection. `isInProcess`: it ends with its tab, so it needs no heartbeats. */
+  | { type: 'connect'; name: string; protocol: Protocol; isInProcess?: boolean }
   /** The next piece of the body of the following `request` or `definitions`. A WebSocket takes no long messages. */
   | { type: 'part'; text: string }
   | ({ type: 'request'; id: number } & ApiRequest)
@@ -112,6 +112,8 @@ export interface Link {
   access?: import('./server-worker.js').ServerWorker | ApiResponse | undefined
   /** Is called after `access` was set. */
   accessChanged?: (() => void) | undefined
+  /** The latest option of `openQueues`. It outlasts the queues, which a `webSocketFactory` may open again. */
+  stompDialect?: StompDialect | undefined
   /** The exports of 'tabmq/amqp', if the program has imported it. */
   module?: typeof import('../amqp.js')
 }
@@ -120,7 +122,7 @@ export interface Link {
 export type ToWorker =
   | { type: 'open'; version: number; module: WebAssembly.Module; journal: Journal; cacheBytes: number }
   /** With the server's end of a client's connection. */
-  | { type: 'accept'; tab: string; name: string; protocol: Protocol }
+  | { type: 'accept'; tab: string; name: string; protocol: Protocol; isInProcess?: boolean | undefined }
   /** With a port that brings further connections and requests, of the tab `tab`: see `ToAcceptor`. */
   | { type: 'addAcceptor'; tab: string }
   /** With the acceptor of the broker with this host name (node/ports/acceptors.js); without a port if the broker is down. */

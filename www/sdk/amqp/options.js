@@ -6,6 +6,7 @@ import {
   anything,
   by,
   check,
+  oneOf,
   placeAt,
   text,
   unproxied,
@@ -38,8 +39,11 @@ const ssl = {
   want: 'true, or options of node:tls without functions and without a secureContext',
 }
 
+export const stompDialect = oneOf('activemq', 'rabbitmq')
+
 const COMMON = {
   definitions,
+  stompDialect,
   cacheBytes: by(whole(1 << 20, 1 << 30), CACHE_BYTES),
   timeout: by(whole(100, DAY_MS), 60000),
   signal: abortSignal,

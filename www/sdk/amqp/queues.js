@@ -81,6 +81,7 @@ export class Queues {
       warnOnce(link, `ignored '${name}' of openQueues. The queues are already open with another value.`)
     const isNode = storageRule.default === 'memory'
     if (isNode && options.workerUrl) warnOnce(link, "ignored 'workerUrl' of openQueues. It has no effect in Node.")
+    link.stompDialect = options.stompDialect ?? link.stompDialect
     queues.#users++
     const prepared = queues.#prepare(options, queues.#opens)
     queues.#opens = Promise.allSettled([queues.#opens, prepared]).then(() => {})
@@ -111,6 +112,10 @@ export class Queues {
     return this.#change.state
   }
 
+  get stompDialect() {
+    return this.#link.stompDialect ?? 'activemq'
+  }
+
   get damage() {
     return [...this.#damage.values()]
   }
@@ -123,13 +128,15 @@ export class Queues {
   connect(name, protocol = 'amqp') {
     if (!Object.hasOwn(PORTS, protocol))
       throw this.#public(new TabmqOptionError('protocol', "must be 'amqp', 'stomp', 'rabbitmq-stomp' or 'openwire'"))
+    // A name is usually that of a socket, whose other end may be anywhere.
+    const isInProcess = name === undefined
     if (name === undefined)
       name = `${this.#link.tab.slice(1, 13)}:${++this.#lastConnection} -> tabmq:${PORTS[protocol]}`
     if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
       throw this.#public(new TabmqOptionError('name', `must be a text of 1 to ${NAME_LENGTH_MAX} characters`))
     this.#checkOpen()
     const { client, server } = this.#connections.open()
-    this.#route.post({ type: 'connect', name, protocol }, server)
+    this.#route.post({ type: 'connect', name, protocol, isInProcess }, server)
     return client
   }
 

@@ -13,5 +13,5 @@ export function openQueues(cluster, options) {
   return isJournal ? openOnJournal(cluster, restored) : openOnCluster(cluster, options)
 }
 
-/** @param {unknown} source */
-export const webSocketFactory = (source) => stompSockets(source, openQueues)
+/** @param {unknown} source @param {unknown} [options] */
+export const webSocketFactory = (source, options = {}) => stompSockets(source, options, openQueues)

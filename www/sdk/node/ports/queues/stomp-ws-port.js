@@ -18,20 +18,22 @@ const PATIENCE = { headersTimeout: 25000, requestTimeout: 25000, connectionsChec
 export class StompWsPort {
   #connect
   #origins
+  #isRabbitMq
   #http
   /** @type {Set<import('node:stream').Duplex>} */ #sockets = new Set()
   #hasWarned = false
 
   /**
    * @param {import('./client-port.js').Connect} connect @param {string[]} origins besides those of this machine
-   * @param {import('../../security/index.js').Security} security
+   * @param {import('../../security/index.js').Security} security @param {string} [dialect]
    */
-  constructor(connect, origins, security) {
+  constructor(connect, origins, security, dialect) {
     this.#http = security.createHttpServer({ ...TCP, ...PATIENCE }, (_, response) => {
       response.writeHead(426, { 'content-type': 'text/plain', upgrade: 'websocket' })
       response.end('tabmq: this port takes STOMP over WebSocket\n')
     })
     this.#connect = connect
+    this.#isRabbitMq = dialect === 'rabbitmq'
     this.#origins = origins.map(originOf)
     this.#http.maxConnections = CONNECTIONS_MAX
   }
@@ -48,13 +50,13 @@ export class StompWsPort {
       // `close` follows.
       socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket))
       this.#sockets.add(socket)
-      const objection = this.#objection(request, host)
+      const objection = this.#objection(request, host) ?? this.#wrongPath(request)
       if (objection === null)
         return server.handleUpgrade(request, socket, head, (client) => this.#accept(client, request))
       // A browser tells its page nothing of the reason. Once is enough, since a client tries again and again.
-      if (!this.#hasWarned) console.warn(`tabmq: a WebSocket for STOMP was refused: ${objection}`)
+      if (!this.#hasWarned) console.warn(`tabmq: a WebSocket for STOMP was refused: ${objection.reason}`)
       this.#hasWarned = true
-      const refusal = `HTTP/1.1 403 Forbidden\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\ntabmq: ${objection}\n`
+      const refusal = `HTTP/1.1 ${objection.status}\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\ntabmq: ${objection.reason}\n`
       socket.end(refusal, () => socket.destroy())
     })
     return bind(this.#http, host, port)
@@ -71,10 +73,19 @@ export class StompWsPort {
 
   /** @param {import('node:http').IncomingMessage} request @param {string} host */
   #objection({ headers }, host) {
-    if (!admitsHost(headers.host ?? '', host, this.#origins)) return 'this host name is not admitted'
+    const status = '403 Forbidden'
+    if (!admitsHost(headers.host ?? '', host, this.#origins))
+      return { status, reason: 'this host name is not admitted' }
     // Programs that are no browsers have no origin.
     if (headers.origin === undefined || admitsOrigin(headers.origin, this.#origins)) return null
-    return "name this page's origin, in the form https://example.com, with --origin or in the option origins"
+    const reason = "name this page's origin, in the form https://example.com, with --origin or in the option origins"
+    return { status, reason }
+  }
+
+  /** ActiveMQ takes any path, and RabbitMQ only one. @param {import('node:http').IncomingMessage} request */
+  #wrongPath({ url = '' }) {
+    if (!this.#isRabbitMq || /^\/ws\/?(\?|$)/.test(url)) return null
+    return { status: '404 Not Found', reason: "in RabbitMQ's dialect, the path is /ws" }
   }
 
   /** @param {import('ws').WebSocket} client @param {import('node:http').IncomingMessage} request */
@@ -82,16 +93,15 @@ export class StompWsPort {
     client.on('error', () => {})
     try {
       const port = this.#connect(nameOf(request.socket))
-      join(streamOf(client), port)
+      join(streamOf(client, new StompFrames(this.#isRabbitMq ? 1 : 0)), port)
     } catch {
       client.close(1013, 'The queue server is not running')
     }
   }
 }
 
-/** A message for each frame: text if it is UTF-8. @param {import('ws').WebSocket} client */
-function streamOf(client) {
-  const frames = new StompFrames()
+/** A message for each frame: text if it is UTF-8. @param {import('ws').WebSocket} client @param {StompFrames} frames */
+function streamOf(client, frames) {
   const stream = new Duplex({
     read: () => client.resume(),
     write(/** @type {Buffer} */ chunk, _, done) {

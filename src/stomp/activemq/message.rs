@@ -6,7 +6,7 @@ use tabmq_jms::{BodyKind, Client, Context, Dispatch, Error, JmsMessage};
 use tabmq_queues::Value;
 use tabmq_queues::jms::fields;
 
-use crate::destinations::Destinations;
+use super::destinations::Destinations;
 use crate::frame::{Frame, Writer};
 
 /// The headers that the server writes. A property of such a name would hide them, or be mistaken for them.

@@ -4,10 +4,11 @@ use bytes::Bytes;
 use tabmq_base::time::Duration;
 use tabmq_jms::{Client, ConsumerNumber, Context, Error, Link, Login, Sending, Subscription, Verdict};
 
-use crate::audit::audit;
+use super::audit::audit;
+use super::destinations::Destinations;
+use super::server::{AckMode, Reply, Stomp, Subscriber};
+use super::{message, options};
 use crate::frame::{Frame, Version};
-use crate::message;
-use crate::server::{AckMode, Reply, Stomp, Subscriber};
 
 /// ActiveMQ's default prefetches.
 const QUEUE_PREFETCH: u32 = 1000;
@@ -88,12 +89,13 @@ impl Stomp {
             heartbeats.split_once(',').and_then(|(sends, wants)| interval(sends).zip(interval(wants)));
         let (sends, wants) =
             intervals.ok_or_else(|| Error::new(format!("Invalid heart-beat header:{heartbeats}")))?;
+        let (sends, wants) = if self.is_in_process { (0, 0) } else { (sends, wants) };
         let passcode = frame.text("passcode").unwrap_or_default();
         client.authenticate(frame.text("login").as_deref(), passcode.as_bytes())?;
         let given_id = frame.text("client-id").filter(|id| !id.is_empty());
         let client_id = given_id.unwrap_or_else(|| context.queues.new_jms_id());
         let login = Login {
-            protocol: ["STOMP 1.0", "STOMP 1.1", "STOMP 1.2"][version as usize],
+            protocol: version.protocol(),
             client_id: client_id.clone(),
             user: frame.text("login").unwrap_or_default(),
             token: None,
@@ -124,6 +126,7 @@ impl Stomp {
     }
 
     fn subscribe(&mut self, frame: &Frame, client: &mut Client, context: &mut Context) -> Result<(), Error> {
+        let frame = &options::with_headers(frame, Destinations::has_prefix);
         let id = self.subscription_id(frame, "SUBSCRIBE")?;
         if let Some(id) = id.filter(|id| self.by_id.contains_key(*id)) {
             return Err(Error::new(format!(

@@ -8,9 +8,9 @@ use tabmq_jms::{
     ACTIVEMQ_VERSION, Address, Client, ConsumerNumber, Context, Error, Event, Link, Progress, Wire,
 };
 
-use crate::destinations::Destinations;
+use super::destinations::Destinations;
+use super::message;
 use crate::frame::{Frame, Splitter, Version, Writer};
-use crate::message;
 
 /// The most bytes of a refusal, which may quote what the client has sent.
 const ERROR_BYTES_MAX: usize = 2000;
@@ -44,6 +44,7 @@ pub(crate) struct Reply {
 #[derive(Debug, Clone, Default)]
 pub struct Stomp {
     pub(crate) version: Version,
+    pub(crate) is_in_process: bool,
     splitter: Splitter,
     /// A SEND that waits while the link is blocked.
     blocked: Option<Frame>,
@@ -126,6 +127,11 @@ impl Wire for Stomp {
 }
 
 impl Stomp {
+    /// `is_in_process`: the host reports the client's end, so there are no heartbeats.
+    pub fn new(is_in_process: bool) -> Self {
+        Self { is_in_process, ..Self::default() }
+    }
+
     fn next_frame(&mut self, link: &mut Link) -> Result<Option<Frame>, &'static str> {
         link.input.advance(self.splitter.padding(&link.input));
         let measured = self.splitter.measure(&link.input)?;

@@ -4,6 +4,8 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_jms::limits::{NAME_BYTES_MAX, PARTS_MAX};
 use tabmq_jms::{Address, AddressKind, Client, Context, Error};
 
+use super::options;
+
 /// By `AddressKind`.
 const PREFIXES: [&str; 4] = ["/queue/", "/topic/", "/remote-temp-queue/", "/remote-temp-topic/"];
 const OWN_PREFIXES: [(&str, AddressKind); 2] =
@@ -25,14 +27,14 @@ impl Destinations {
             .any(|prefix| text.trim_ascii().starts_with(prefix))
     }
 
-    /// The parts of a destination. A name without a prefix is a queue's. The first use makes a temporary destination.
+    /// The parts of a destination, without their options. A name without a prefix is a queue's. The first use makes a temporary destination.
     pub fn parse(
         &mut self,
         text: &str,
         client: &mut Client,
         context: &mut Context,
     ) -> Result<Vec<Address>, Error> {
-        let parts = text.split(',').map(str::trim_ascii).filter(|part| !part.is_empty());
+        let parts = options::parts(text, Self::has_prefix).map(|(name, _)| name);
         // One more than the limit is enough for the refusal.
         parts.take(PARTS_MAX + 1).map(|part| self.parse_part(part, client, context)).collect()
     }

@@ -4,7 +4,11 @@ use tabmq_queues::Queues;
 use tabmq_queues::audit::Place;
 use tabmq_queues::jms::VHOST;
 
+use super::destinations::Destinations;
+use super::options;
 use crate::frame::Frame;
+
+const RABBITMQ_PREFIXES: [&str; 3] = ["/exchange/", "/amq/queue/", "/reply-queue/"];
 
 /// Looks at a frame that was accepted. `had_login`: the port has checked this frame's password.
 pub(crate) fn audit(frame: &Frame, had_login: bool, queues: &mut Queues) {
@@ -21,7 +25,7 @@ pub(crate) fn audit(frame: &Frame, had_login: bool, queues: &mut Queues) {
         let is_ignored = match (place, &name[..]) {
             (_, b"receipt" | b"content-length") => false,
             (_, b"destination") => {
-                audit_destination(&text(), queues);
+                audit_destination(&text(), place, queues);
                 false
             }
             (Place::Connect, b"host") => value != VHOST && queues.vhost(&text()).is_some(),
@@ -32,7 +36,7 @@ pub(crate) fn audit(frame: &Frame, had_login: bool, queues: &mut Queues) {
             (Place::Publish | Place::Nack, _) => false,
             (Place::Subscribe, b"ack") => !matches!(&value[..], b"auto" | b"client" | b"client-individual"),
             (Place::Subscribe, b"browser" | b"activemq.exclusive" | b"activemq.noLocal") => {
-                !value.eq_ignore_ascii_case(b"true") && !value.eq_ignore_ascii_case(b"false")
+                !is_boolean(value)
             }
             _ => {
                 queues.audit_setting(place, &String::from_utf8_lossy(name), &owner);
@@ -45,9 +49,26 @@ pub(crate) fn audit(frame: &Frame, had_login: bool, queues: &mut Queues) {
     }
 }
 
-fn audit_destination(text: &str, queues: &mut Queues) {
-    let prefix = ["/exchange/", "/amq/queue/"].into_iter().find(|prefix| text.starts_with(prefix));
-    for part in prefix.into_iter().chain(text.contains('?').then_some("?option=value")) {
-        queues.ignore_setting(Place::Destination, part, &format_args!("the STOMP destination '{text:.255}'"));
+fn audit_destination(text: &str, place: Place, queues: &mut Queues) {
+    let owner = format_args!("the STOMP destination '{text:.255}'");
+    for (name, _) in options::parts(text, Destinations::has_prefix) {
+        if let Some(prefix) = RABBITMQ_PREFIXES.into_iter().find(|prefix| name.starts_with(prefix)) {
+            queues.ignore_setting(Place::Destination, prefix, &owner);
+        }
     }
+    for (name, value) in options::options(text, Destinations::has_prefix) {
+        // A program often has one name for its producers and its consumers, so `consumer.` on a SEND is no mistake.
+        let is_ignored = match options::header_of(name) {
+            Some("activemq.exclusive" | "activemq.noLocal") => !is_boolean(&value),
+            Some(_) => false,
+            None => place != Place::Publish || !name.starts_with("consumer."),
+        };
+        if is_ignored {
+            queues.ignore_setting(Place::Destination, name, &owner);
+        }
+    }
+}
+
+fn is_boolean(value: &[u8]) -> bool {
+    value.eq_ignore_ascii_case(b"true") || value.eq_ignore_ascii_case(b"false")
 }

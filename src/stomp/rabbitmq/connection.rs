@@ -1,0 +1,296 @@
+//! The server's side of one socket: frames in order, flow control, heartbeats and the end.
+
+use bytes::{Buf, Bytes};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_jms::Link;
+use tabmq_jms::limits::{PENDING_ANSWERS_MAX, UNREAD_BYTES_MAX, UNSENT_ANSWER_BYTES_MAX};
+use tabmq_queues::jms::SelectorBudget;
+use tabmq_queues::{ConnectionId, Output, PortUsers, Queues, SessionId};
+
+use super::headers;
+use super::login::Login;
+use super::refusal::Refusal;
+use super::replies::receipt;
+use super::session::{End, Session};
+use crate::frame::{Frame, Splitter, Version};
+
+/// RabbitMQ's `stomp.login_timeout`.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Clone)]
+enum State {
+    Connecting(Login),
+    Connected(Box<Session>),
+    Closed,
+}
+
+/// Why the next frame is not handled yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Stall {
+    /// It publishes, and the server takes no messages.
+    Blocked,
+    /// Earlier frames wait for the queues.
+    Busy,
+    /// The client does not read its replies.
+    Unread,
+    /// Its `SelectorBudget` is spent.
+    Budget,
+}
+
+/// One client's connection: bytes in; bytes and calls on the queues out.
+#[derive(Debug, Clone)]
+pub struct Connection {
+    id: ConnectionId,
+    state: State,
+    link: Link,
+    splitter: Splitter,
+    stalled: Option<(Frame, Stall)>,
+    budget: SelectorBudget,
+    /// The bytes of MESSAGE frames in the output. The others are replies.
+    message_bytes: usize,
+    /// The received bytes that `take_read` has not reported.
+    unreported: usize,
+    /// The time of the last call.
+    now: Instant,
+}
+
+impl Connection {
+    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`. `is_in_process`: the host reports the client's end, so there are no heartbeats.
+    pub fn new(now: Instant, id: ConnectionId, name: String, is_in_process: bool) -> Self {
+        Self {
+            id,
+            state: State::Connecting(Login::new(name, is_in_process)),
+            link: Link::new(now, LOGIN_TIMEOUT),
+            splitter: Splitter::default(),
+            stalled: None,
+            budget: SelectorBudget::default(),
+            message_bytes: 0,
+            unreported: 0,
+            now,
+        }
+    }
+
+    /// Lets these users log in too, and not guest with the password guest. Call it before `receive`.
+    pub fn set_port_users(&mut self, users: PortUsers) {
+        if let State::Connecting(login) = &mut self.state {
+            login.port_users = Some(users);
+        }
+    }
+
+    /// Received bytes, in chunks of any size.
+    pub fn receive(&mut self, now: Instant, bytes: &Bytes, queues: &mut Queues) {
+        self.now = now;
+        self.unreported += bytes.len();
+        self.link.receive(now, bytes);
+        self.read(queues);
+        if self.link.input.len() > UNREAD_BYTES_MAX {
+            self.refuse(Refusal::too_many("bytes that wait to be read", UNREAD_BYTES_MAX), queues);
+            self.close_if_drained(queues);
+        }
+    }
+
+    /// An output of the queues for this connection.
+    pub fn output(&mut self, now: Instant, output: Output, queues: &mut Queues) {
+        let to = &mut self.link.output;
+        match (&mut self.state, output) {
+            // The queues may have dropped the session, so there is nothing to wait for.
+            (_, Output::Evicted { reason, .. }) => {
+                self.close(&Refusal::of_code("connection_forced", &reason).to_bytes());
+            }
+            (State::Connecting(_) | State::Closed, _) => {}
+            (State::Connected(session), Output::Delivery(_, delivery)) => {
+                let before = to.len();
+                session.deliver(&delivery, to, queues);
+                self.message_bytes += to.len() - before;
+            }
+            (State::Connected(session), Output::Barrier(_)) => session.barrier(to, queues),
+            (State::Connected(session), Output::Confirm { ticket, accepted, .. }) => {
+                session.confirm(ticket, accepted, to, queues);
+            }
+            (State::Connected(session), Output::Cancelled(_, consumer)) => {
+                session.cancelled(consumer, queues)
+            }
+            (State::Connected(session), Output::Failed(_, error)) => session.refuse(error.into(), queues),
+        }
+        self.resume(now, queues);
+    }
+
+    /// While blocked, the connection stops at its next message.
+    pub fn set_blocked(&mut self, now: Instant, is_blocked: bool, queues: &mut Queues) {
+        self.link.is_blocked = is_blocked;
+        self.resume(now, queues);
+    }
+
+    /// True if it has stopped at a message, after `set_blocked`.
+    pub fn is_held_up(&self) -> bool {
+        matches!(self.stalled, Some((_, Stall::Blocked)))
+    }
+
+    /// Sends a heartbeat, ends what has timed out, and reads on after `take_bytes` has made room.
+    pub fn tick(&mut self, now: Instant, queues: &mut Queues) {
+        self.resume(now, queues);
+        if self.link.tick(now) {
+            self.link.output.push(b'\n');
+        }
+        if self.link.is_closed() {
+            // A receipt would claim a commit that has not happened, but an error is still true.
+            let end = if let State::Connected(session) = &mut self.state { session.end.take() } else { None };
+            self.close(&if let Some(End::Error(refusal)) = end { refusal.to_bytes() } else { Vec::new() });
+        }
+    }
+
+    /// The socket is closed. What the client has sent still takes effect, also while blocked, since it need not wait for answers.
+    pub fn end(&mut self, queues: &mut Queues) {
+        while let Ok(Some(frame)) = self.next_frame() {
+            self.handle(frame, queues);
+        }
+    }
+
+    /// When `tick` is due. Each call may change it, `take_bytes` too.
+    pub fn deadline(&self) -> Option<Instant> {
+        match self.stalled {
+            Some((_, Stall::Unread)) if !self.has_unread_replies() => Some(self.now),
+            Some((_, Stall::Budget)) => earliest(self.link.deadline(), Some(self.budget.renewed_at())),
+            _ => self.link.deadline(),
+        }
+    }
+
+    /// Moves the deadlines back after the process was paused.
+    pub fn postpone(&mut self, by: Duration) {
+        self.link.postpone(by);
+    }
+
+    /// The number of bytes that `take_bytes` would give.
+    pub fn unsent_bytes(&self) -> usize {
+        self.link.output.len()
+    }
+
+    /// All bytes to send. Take them only when the client can read them.
+    pub fn take_bytes(&mut self) -> Vec<u8> {
+        self.message_bytes = 0;
+        self.link.take_output(self.now)
+    }
+
+    /// The number of received bytes that were used since the last call. Those of an incomplete frame count, which has its own limit.
+    pub fn take_read(&mut self) -> usize {
+        if self.stalled.is_some() { 0 } else { std::mem::take(&mut self.unreported) }
+    }
+
+    /// True if the socket is to be closed after `take_bytes`. The server then calls `Queues::disconnect`.
+    pub fn is_closed(&self) -> bool {
+        self.link.is_closed()
+    }
+
+    fn has_unread_replies(&self) -> bool {
+        self.link.output.len() - self.message_bytes >= UNSENT_ANSWER_BYTES_MAX
+    }
+
+    fn resume(&mut self, now: Instant, queues: &mut Queues) {
+        self.now = now;
+        match self.stalled {
+            Some((_, Stall::Unread)) => self.read(queues),
+            Some(_) => {
+                self.link.excuse_silence(now);
+                self.read(queues);
+            }
+            None => self.close_if_drained(queues),
+        }
+    }
+
+    fn read(&mut self, queues: &mut Queues) {
+        loop {
+            let frame = match self.next_frame() {
+                Ok(Some(frame)) => frame,
+                Ok(None) => break,
+                Err(why) => break self.refuse(Refusal::new("Malformed frame", why).fatal(), queues),
+            };
+            if let Some(stall) = self.stall_for(&frame) {
+                return self.stalled = Some((frame, stall));
+            }
+            let steps = queues.filter_steps();
+            self.handle(frame, queues);
+            self.budget.charge(self.now, queues.filter_steps() - steps);
+        }
+        self.close_if_drained(queues);
+    }
+
+    /// `None` also if the connection takes no more frames.
+    fn next_frame(&mut self) -> Result<Option<Frame>, &'static str> {
+        let version = match &self.state {
+            State::Connecting(_) => Version::V1_2,
+            State::Connected(session) if session.end.is_none() => session.version,
+            _ => return Ok(None),
+        };
+        if let Some((frame, _)) = self.stalled.take() {
+            return Ok(Some(frame));
+        }
+        let input = &mut self.link.input;
+        // RabbitMQ also skips zero bytes between frames.
+        input.advance(input.iter().take_while(|byte| **byte == 0 || byte.is_ascii_whitespace()).count());
+        let measured = self.splitter.measure(input)?;
+        measured.map(|(head, whole)| headers::read(self.link.take(whole), head, version)).transpose()
+    }
+
+    fn stall_for(&self, frame: &Frame) -> Option<Stall> {
+        if self.has_unread_replies() {
+            return Some(Stall::Unread);
+        }
+        let State::Connected(session) = &self.state else { return None };
+        if session.is_finding_topic || session.pending_replies() >= PENDING_ANSWERS_MAX {
+            Some(Stall::Busy)
+        } else if self.budget.is_spent(self.now) {
+            Some(Stall::Budget)
+        } else {
+            (self.link.is_blocked && session.is_publishing(frame)).then_some(Stall::Blocked)
+        }
+    }
+
+    fn handle(&mut self, frame: Frame, queues: &mut Queues) {
+        match &mut self.state {
+            State::Connecting(login) => match login.connect(frame, self.id, &mut self.link, queues) {
+                Ok((version, name)) => {
+                    let id = SessionId { connection: self.id, number: 1 };
+                    self.state = State::Connected(Box::new(Session::open(id, name, version, queues)));
+                }
+                Err(refusal) => self.refuse(refusal, queues),
+            },
+            State::Connected(session) => session.receive(&frame, queues),
+            State::Closed => {}
+        }
+    }
+
+    fn refuse(&mut self, refusal: Refusal, queues: &mut Queues) {
+        match &mut self.state {
+            State::Connected(session) => session.refuse(refusal, queues),
+            State::Connecting(_) if !refusal.is_fatal => self.link.output.extend(refusal.to_bytes()),
+            _ => self.close(&refusal.to_bytes()),
+        }
+    }
+
+    fn close_if_drained(&mut self, queues: &mut Queues) {
+        let State::Connected(session) = &self.state else { return };
+        let Some(end) = &session.end else { return };
+        self.link.drain(self.now);
+        self.link.input.clear();
+        self.stalled = None;
+        if session.pending_replies() > 0 {
+            return;
+        }
+        let last = match end {
+            End::Disconnect(id) => id.as_deref().map(receipt).unwrap_or_default(),
+            End::Error(refusal) => refusal.to_bytes(),
+        };
+        // Exclusive queues are gone before the client learns of the end.
+        queues.disconnect(self.id);
+        self.close(&last);
+    }
+
+    fn close(&mut self, last_frame: &[u8]) {
+        if !matches!(std::mem::replace(&mut self.state, State::Closed), State::Closed) {
+            self.link.output.extend_from_slice(last_frame);
+        }
+        self.stalled = None;
+        self.link.input.clear();
+        self.link.close();
+    }
+}
