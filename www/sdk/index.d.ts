@@ -55,9 +55,12 @@ export interface ClusterOptions {
   config?: Record<string, string | number | boolean | null>
   /**
    * Topics that are there from the start, and again after `reset`: 'NAME', 'NAME:PARTITIONS' or
-   * 'NAME:PARTITIONS:REPLICAS', or as for `admin.createTopics`. One that exists stays as it is.
+   * 'NAME:PARTITIONS:REPLICAS', or as for `admin.createTopics`. A text may end with a cleanup policy, as in
+   * 'users:3:compact'. A topic that exists stays as it is.
    */
   topics?: (string | TopicSpec)[]
+  /** The id of a new cluster, 1 to 64 ASCII characters; by default a random one. A stored cluster keeps its own, with a warning. */
+  clusterId?: string
   /** Node only: keeps the data in this folder, which one process can have open. See STORAGE.md. */
   dataDir?: string
   /** For a cluster in memory: a broker that stores so many bytes refuses records. From 1 MiB to 3 GiB. */
