@@ -4,9 +4,9 @@
 //! with error 35 and the range of ApiVersions alone (KIP-511).
 
 use tabmq_base::config::BrokerConfig;
-use tabmq_base::sorted::SortedMap;
+use tabmq_base::sorted::{SortedMap, sort_short};
 use tabmq_base::types::Offset;
-use tabmq_controller::{FEATURES, KRAFT_FEATURE};
+use tabmq_controller::{FEATURES, KRAFT_FEATURE, MetadataImage};
 use tabmq_protocol::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use tabmq_protocol::{ErrorCode, Refuse, StrBytes, advertised_versions};
@@ -17,9 +17,21 @@ const SOFTWARE_VERSION: i16 = 3;
 /// The first version in which the minimum level of a feature may be 0 (KIP-1022).
 const LEVEL_ZERO_VERSION: i16 = 4;
 
-/// The response to ApiVersions in `version`. `features`: the finalized levels, as of metadata offset `replayed`
-/// (exclusive).
-pub fn supported(version: i16, features: &SortedMap<String, i16>, replayed: Offset) -> ApiVersionsResponse {
+/// The response to ApiVersions in `version`. `image` has the metadata before the offset `replayed`.
+pub fn answer(
+    request: &ApiVersionsRequest,
+    version: i16,
+    config: &BrokerConfig,
+    image: &MetadataImage,
+    replayed: Offset,
+) -> ApiVersionsResponse {
+    match error_of(request, version, config) {
+        None => supported(version, image.features(), replayed),
+        Some(error) => request.refuse(version, error, ""),
+    }
+}
+
+fn supported(version: i16, features: &SortedMap<String, i16>, replayed: Offset) -> ApiVersionsResponse {
     let least = i16::from(version < LEVEL_ZERO_VERSION);
     let supported = FEATURES.iter().chain([&KRAFT_FEATURE]).map(|feature| {
         SupportedFeatureKey::default()
@@ -46,7 +58,7 @@ pub fn unsupported() -> ApiVersionsResponse {
 }
 
 /// The error if the request is malformed, or if the client meant another broker or another cluster (KIP-1242).
-pub fn error_of(request: &ApiVersionsRequest, version: i16, config: &BrokerConfig) -> Option<ErrorCode> {
+fn error_of(request: &ApiVersionsRequest, version: i16, config: &BrokerConfig) -> Option<ErrorCode> {
     let is_meant =
         |cluster: &StrBytes| cluster.as_str() == config.cluster_id && request.node_id == config.node_id.0;
     match &request.cluster_id {
@@ -71,11 +83,14 @@ fn names_software(request: &ApiVersionsRequest, version: i16) -> bool {
 }
 
 fn apis() -> ApiVersionsResponse {
-    let keys = advertised_versions()
-        .into_iter()
+    let listed = advertised_versions().into_iter().map(|(key, min, max)| (key as i16, min, max));
+    let of_logins = tabmq_sasl::server::APIS.map(|(key, _, newest)| (key, 0, newest));
+    let mut keys: Vec<_> = listed
+        .chain(of_logins)
         .map(|(key, min, max)| {
-            ApiVersion::default().with_api_key(key as i16).with_min_version(min).with_max_version(max)
+            ApiVersion::default().with_api_key(key).with_min_version(min).with_max_version(max)
         })
         .collect();
+    sort_short(&mut keys, |a, b| a.api_key < b.api_key);
     ApiVersionsResponse::default().with_api_keys(keys)
 }

@@ -21,15 +21,17 @@ use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
+use tabmq_controller::ANONYMOUS;
 use tabmq_effects::{Asker, Lane, PeerError, PeerRequest, PeerResult, Reply, RequestId};
 use tabmq_protocol::frame::{FrameError, FrameReader};
 use tabmq_protocol::{
     ApiKey, DecodeError, RequestFrame, StrBytes, decode_request, decode_response, encode_request,
     encode_response, newest_version,
 };
+use tabmq_sasl::server::LoginRequest;
 
 use super::api_versions;
-use super::endpoints::Endpoints;
+use super::endpoints::{Endpoints, Reached};
 
 /// While a client has more bytes of responses than this still to take, its next request waits. Kafka's
 /// `socket.send.buffer.bytes`.
@@ -78,9 +80,21 @@ pub struct Place {
     pub number: u64,
 }
 
+/// A request to serve.
+// It is never stored, and a box would cost each request an allocation.
+#[allow(clippy::large_enum_variant)]
+pub enum Incoming {
+    /// One of the API table.
+    Listed(RequestFrame),
+    /// A client's frame with the key of an API in `tabmq_protocol::login`.
+    Login(Bytes),
+}
+
 /// A client's request that is being served.
 #[derive(Debug, Clone, Copy)]
 pub struct Request<'a> {
+    /// The user of its connection.
+    pub user: &'a str,
     /// The client's id, which it chooses itself.
     pub client_id: &'a str,
     /// The request's size.
@@ -89,11 +103,12 @@ pub struct Request<'a> {
     pub is_produce: bool,
 }
 
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 struct Inbound {
     host: String,
-    /// For a client that came through TCP: the address at which it has reached this broker.
-    reached: Option<StrBytes>,
+    user: StrBytes,
+    /// For a client that came through TCP.
+    reached: Option<Reached>,
     reader: FrameReader,
     /// A whole request that may not be served yet.
     next: Option<Bytes>,
@@ -115,6 +130,7 @@ impl Inbound {
         let waiting = VecDeque::new();
         Self {
             host,
+            user: ANONYMOUS.into(),
             reached: None,
             reader,
             next: None,
@@ -174,14 +190,14 @@ pub(super) fn is_poll(id: RequestId) -> bool {
     matches!(id.asker, Asker::Quorum | Asker::Followers | Asker::Lifecycle)
 }
 
-/// All connections of one broker.
-#[derive(Debug, Clone)]
+/// All connections of one broker. It has no `Debug`, because unread requests may contain keys.
+#[derive(Clone)]
 pub struct Connections {
     frame_bytes_max: usize,
     inbound: SortedMap<Conn, Inbound>,
     outbound: SortedMap<(BrokerId, Lane), Outbound>,
     /// For clients that come through TCP.
-    endpoints: Endpoints,
+    pub(super) endpoints: Endpoints,
     /// Inbound connections that may have a request to serve.
     ready: VecDeque<Conn>,
     /// `Place::number` of the next request.
@@ -230,21 +246,33 @@ impl Connections {
         }
     }
 
-    /// A client has reached this broker at the address `host`. See `endpoints`.
-    pub fn reached(&mut self, conn: Conn, host: String) {
+    /// A client has reached this broker through a listener, at the address `host`. See `endpoints`.
+    pub fn reached(&mut self, conn: Conn, listener: u8, host: String) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
-            inbound.reached = Some(StrBytes::from_string(host));
+            inbound.reached = Some(Reached { listener, host: host.into() });
         }
     }
 
-    /// Sets the TCP port of each broker.
-    pub fn set_ports(&mut self, ports: Vec<(BrokerId, u16)>) {
-        self.endpoints.ports = ports.into_iter().collect();
+    /// A client has logged in.
+    pub fn logged_in(&mut self, conn: Conn, user: String) {
+        if let Some(inbound) = self.inbound.get_mut(&conn) {
+            inbound.user = user.into();
+        }
     }
 
-    /// Sets the advertised host of each broker that has one.
-    pub fn set_hosts(&mut self, hosts: Vec<(BrokerId, String)>) {
-        self.endpoints.hosts = hosts.into_iter().map(|(id, host)| (id, host.into())).collect();
+    /// The user that has logged in on a connection, or `ANONYMOUS`.
+    pub fn user(&self, conn: Conn) -> StrBytes {
+        self.inbound.get(&conn).map_or(ANONYMOUS.into(), |inbound| inbound.user.clone())
+    }
+
+    /// False for an inbound connection that was refused.
+    pub fn is_open(&self, conn: Conn) -> bool {
+        self.inbound.contains_key(&conn)
+    }
+
+    /// True while a client must take some of its responses before it gets more.
+    pub fn has_full_send_buffer(&self, conn: Conn) -> bool {
+        self.inbound.get(&conn).is_some_and(|inbound| inbound.untaken > SEND_BUFFER_BYTES)
     }
 
     /// The address of a connection's client, as passed to `opened`.
@@ -318,7 +346,7 @@ impl Connections {
 
     /// The next request that may be served. A request that can't be decoded closes its client's connection;
     /// `pop_refusal` says why.
-    pub fn next_request(&mut self) -> Option<(Place, RequestFrame)> {
+    pub fn next_request(&mut self) -> Option<(Place, Incoming)> {
         while let Some(&conn) = self.ready.front() {
             match self.next_frame(conn) {
                 Some(Ok(frame)) => {
@@ -354,7 +382,7 @@ impl Connections {
         Some(Ok(frame))
     }
 
-    fn request(&mut self, conn: Conn, frame: Bytes) -> Option<(Place, RequestFrame)> {
+    fn request(&mut self, conn: Conn, frame: Bytes) -> Option<(Place, Incoming)> {
         if is(ApiKey::Fetch, &frame) && self.inbound.get(&conn)?.is_closed {
             return None;
         }
@@ -368,6 +396,10 @@ impl Connections {
             correlation_id,
             reply: None,
         };
+        if matches!(conn, Conn::Client(_)) && LoginRequest::is_in(&frame) {
+            let number = self.wait_for_reply(conn, waiting(0, 0))?;
+            return Some((Place { conn, number }, Incoming::Login(frame)));
+        }
         match decode_request(frame) {
             Ok(request) => {
                 let waiting = Waiting {
@@ -376,7 +408,7 @@ impl Connections {
                     ..waiting(request.version, request.correlation_id)
                 };
                 let number = self.wait_for_reply(conn, waiting)?;
-                Some((Place { conn, number }, request))
+                Some((Place { conn, number }, Incoming::Listed(request)))
             }
             Err(DecodeError::UnsupportedVersion { key: ApiKey::ApiVersions, correlation_id, .. }) => {
                 // This is the only response in a version that the client did not ask for: v0 with the ranges, so that
@@ -403,9 +435,11 @@ impl Connections {
 
     /// A client's request that is being served. `None` for a peer's request.
     pub fn asked(&self, place: Place) -> Option<Request<'_>> {
-        let waiting = self.inbound.get(&place.conn)?.waiting.iter().find(|w| w.number == place.number)?;
+        let inbound = self.inbound.get(&place.conn)?;
+        let waiting = inbound.waiting.iter().find(|w| w.number == place.number)?;
         let client_id = waiting.client_id.as_ref().map(StrBytes::as_str).unwrap_or_default();
-        let request = Request { client_id, bytes: waiting.bytes, is_produce: waiting.is_produce };
+        let request =
+            Request { user: &inbound.user, client_id, bytes: waiting.bytes, is_produce: waiting.is_produce };
         matches!(place.conn, Conn::Client(_)).then_some(request)
     }
 
@@ -436,6 +470,20 @@ impl Connections {
         self.flush(place.conn);
     }
 
+    /// Answers an `Incoming::Login`. It is the only request of its connection that is being served, so the order holds.
+    pub fn reply_frame(&mut self, place: Place, frame: Bytes) {
+        self.send_frame(place.conn, frame);
+        self.reply(place, Reply::None);
+    }
+
+    /// Sends a frame, which begins with its length, to a client.
+    pub fn send_frame(&mut self, conn: Conn, frame: Bytes) {
+        if let Some(inbound) = self.inbound.get_mut(&conn).filter(|inbound| !inbound.is_closed) {
+            inbound.untaken += frame.len();
+            self.outputs.push_back(ConnOutput::Send(conn, frame));
+        }
+    }
+
     fn flush(&mut self, conn: Conn) {
         loop {
             let Some(inbound) = self.inbound.get_mut(&conn) else { return };
@@ -447,8 +495,8 @@ impl Connections {
             }
             match waiting.reply {
                 Some(Reply::Response(mut response)) => {
-                    if let Some(host) = &inbound.reached {
-                        self.endpoints.readdress(&mut response, host);
+                    if let Some(reached) = &inbound.reached {
+                        self.endpoints.readdress(&mut response, reached);
                     }
                     match encode_response(waiting.version, waiting.correlation_id, response) {
                         Ok(bytes) => {
@@ -466,7 +514,7 @@ impl Connections {
 
     /// Closes a client's connection. A peer's connection stays open, because nothing would open it again. The peer
     /// matches responses by correlation id, so a missing response does not disturb the others.
-    fn refuse(&mut self, conn: Conn, reason: String) {
+    pub fn refuse(&mut self, conn: Conn, reason: String) {
         self.refusals.push_back(reason);
         if let Conn::Peer { .. } = conn {
             if mutated(Mutation::RefusedRequestClosesPeer) {

@@ -3,15 +3,18 @@
 
 use std::collections::VecDeque;
 
+use bytes::Bytes;
+
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
-use tabmq_controller::{Controller, Decision, Moment};
+use tabmq_controller::{Controller, Decision, MetadataRecord, Moment};
 use tabmq_effects::{Reply, ReplyToken, Turn};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
 
+use super::credentials::Propagation;
 use super::log_queries::LogQuery;
 use super::{Asked, Broker};
 
@@ -26,6 +29,7 @@ pub struct ControlPlane {
     /// In order of their end offsets.
     parked: VecDeque<Parked>,
     pub(super) log_queries: SortedMap<BrokerId, LogQuery>,
+    pub(super) propagation: Propagation,
 }
 
 /// A decision that is appended, but not committed.
@@ -47,7 +51,13 @@ struct Waiting {
 
 impl ControlPlane {
     pub(super) fn new(controller: Controller) -> Self {
-        Self { controller, active: None, parked: VecDeque::new(), log_queries: SortedMap::new() }
+        Self {
+            controller,
+            active: None,
+            parked: VecDeque::new(),
+            log_queries: SortedMap::new(),
+            propagation: Propagation::default(),
+        }
     }
 
     pub(super) fn is_active(&self) -> bool {
@@ -103,7 +113,13 @@ impl Broker {
         }
         let client_id = client.map(|client| client.client_id);
         let moment = Moment { now, log_end: self.quorum.log_end_offset(), version, client_id };
-        let decision = request.serve_by(&mut self.control.controller, moment);
+        if let ControllerRequest::BrokerHeartbeat(heartbeat) = &request {
+            let (broker, offset) =
+                (BrokerId(heartbeat.broker_id.0), Offset(heartbeat.current_metadata_offset));
+            self.control.propagation.replayed.insert(broker, offset);
+        }
+        let user = self.user_of(token);
+        let decision = self.control.controller.serve_user(&user, request, moment);
         self.commit(now, Some((token, refusal)), decision);
     }
 
@@ -111,16 +127,25 @@ impl Broker {
     /// records may be based on earlier decisions, so it waits for their records.
     pub(super) fn commit(&mut self, now: Instant, reply: Option<(ReplyToken, Response)>, decision: Decision) {
         let Decision { records, response, events } = decision;
-        let reply = match (reply, response) {
-            (Some((token, refusal)), Some(response)) => Some(Waiting { token, response, refusal }),
-            _ => None,
-        };
-        let end = if records.is_empty() {
+        let reply = reply.zip(response).map(|((token, refusal), response)| (token, response, refusal));
+        self.append(now, records.iter().map(MetadataRecord::encode), reply, events);
+    }
+
+    /// As `commit`, for the values of records. `reply` has the response, and then the refusal for a lost leadership.
+    pub(super) fn append(
+        &mut self,
+        now: Instant,
+        values: impl ExactSizeIterator<Item = Bytes>,
+        reply: Option<(ReplyToken, Response, Response)>,
+        events: Vec<ClusterEvent>,
+    ) {
+        let reply = reply.map(|(token, response, refusal)| Waiting { token, response, refusal });
+        let end = if values.len() == 0 {
             self.quorum.log_end_offset()
         } else {
             let mut batch = BatchBuilder::new(BatchOptions::default());
-            for record in &records {
-                batch.push(now.as_timestamp(), None, Some(&record.encode()), &[]);
+            for value in values {
+                batch.push(now.as_timestamp(), None, Some(&value), &[]);
             }
             match self.quorum.append(&mut Turn { now, fx: &mut self.fx }, &batch.build()) {
                 Ok(end) => end,

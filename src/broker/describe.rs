@@ -1,5 +1,4 @@
-//! DescribeCluster 0-2, DescribeConfigs 1-4, ListConfigResources 0-1, DescribeUserScramCredentials 0: the responses
-//! come from this broker's image.
+//! DescribeCluster 0-2, DescribeConfigs 1-4, ListConfigResources 0-1: the responses come from this broker's image.
 
 use tabmq_base::config::{ConfigEntry, Kind, client_metrics_entries, group_entries, topic_entries};
 use tabmq_base::types::{TopicName, check_topic_name};
@@ -10,12 +9,10 @@ use tabmq_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use tabmq_protocol::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
-use tabmq_protocol::messages::describe_user_scram_credentials_response::DescribeUserScramCredentialsResult;
 use tabmq_protocol::messages::list_config_resources_response::ConfigResource;
 use tabmq_protocol::messages::{
     self, DescribeClusterRequest, DescribeClusterResponse, DescribeConfigsRequest, DescribeConfigsResponse,
-    DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse, ListConfigResourcesRequest,
-    ListConfigResourcesResponse,
+    ListConfigResourcesRequest, ListConfigResourcesResponse,
 };
 use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
@@ -211,24 +208,5 @@ impl Serve<DescribeConfigsRequest, Asked, ()> for Broker {
 impl Serve<ListConfigResourcesRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: ListConfigResourcesRequest, asked: Asked) {
         self.serve_list_config_resources(asked.token, asked.version, &request);
-    }
-}
-
-/// There is no authentication, so no user has credentials (KIP-554). `kafka-configs` sends this request when it describes
-/// users.
-impl Serve<DescribeUserScramCredentialsRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: DescribeUserScramCredentialsRequest, asked: Asked) {
-        let results = request.users.iter().flatten().map(|user| {
-            let name = user.name.as_str();
-            let message = format!("Attempt to describe a user credential that does not exist: {name}");
-            DescribeUserScramCredentialsResult::default()
-                .with_user(user.name.clone())
-                .with_error_code(ErrorCode::ResourceNotFound.code())
-                .with_error_message(Some(StrBytes::from_string(message)))
-        });
-        let response = DescribeUserScramCredentialsResponse::default()
-            .with_error_message(None)
-            .with_results(results.collect());
-        self.fx.reply(asked.token, response);
     }
 }

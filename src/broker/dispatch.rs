@@ -5,19 +5,20 @@ use bytes::Bytes;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, TopicName};
-use tabmq_controller::{GROUP_VERSION, SHARE_VERSION};
+use tabmq_controller::{ANONYMOUS, GROUP_VERSION, SHARE_VERSION};
 use tabmq_coordinator::ClientInfo;
 use tabmq_effects::{Call, Reply, ReplyToken, Turn};
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
 use tabmq_protocol::messages::{ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest};
 use tabmq_protocol::{
-    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, RequestFrame, Serve, caller_of,
-    decode_request,
+    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, RequestFrame, Serve, StrBytes,
+    caller_of, decode_request,
 };
+use tabmq_sasl::server::LoginRequest;
 
 use super::connections::Conn;
 use super::quotas::fetch_bytes_max;
-use super::{Asked, Broker, Origin, api_versions, repeats};
+use super::{Asked, Broker, Origin, api_versions, forward, repeats};
 
 /// UpdateFeatures' `UpgradeType`.
 const SAFE_DOWNGRADE: i8 = 2;
@@ -36,7 +37,7 @@ impl Broker {
                     client_id: client_id.map(|id| id.to_string()).unwrap_or_default(),
                     host: self.connections.host(from).to_owned(),
                 };
-                self.quotas.serves(&self.image, &client.client_id);
+                self.quotas.serves(&self.image, || (self.connections.user(from), client.client_id.clone()));
                 if let (Some(senders), Request::Produce(request)) = (&mut self.senders, &body) {
                     senders.request(&self.image, token, &client.client_id, request);
                 }
@@ -50,6 +51,15 @@ impl Broker {
         match self.origins.get(&token) {
             Some(Origin::Conn(place)) => Some(place.conn),
             _ => None,
+        }
+    }
+
+    /// The user on whose behalf a request is served.
+    pub(super) fn user_of(&self, token: ReplyToken) -> StrBytes {
+        match self.origins.get(&token) {
+            Some(Origin::Conn(place)) => self.connections.user(place.conn),
+            Some(Origin::Envelope { user, .. } | Origin::Creating { user, .. }) => user.clone(),
+            _ => ANONYMOUS.into(),
         }
     }
 
@@ -162,11 +172,15 @@ impl Broker {
         let timeout = body.timeout_ms().and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis);
         let longest = self.config.request_timeout();
         let deadline = asked.now + timeout.unwrap_or(longest).min(longest);
-        self.forwarder.accept(asked, body, deadline);
+        let user = self.user_of(asked.token);
+        self.forwarder.accept(asked, user, body, deadline);
     }
 
     fn open_envelope(&mut self, now: Instant, outer: ReplyToken, envelope: &EnvelopeRequest) {
         let version = 0;
+        if let Some(request) = LoginRequest::decode(envelope.request_data.clone()) {
+            return self.decide_credentials(now, outer, &request);
+        }
         let Ok(inner) = decode_request(Bytes::from(envelope.request_data.to_vec())) else {
             return self.fx.reply(outer, envelope.refuse(version, ErrorCode::InvalidRequest, ""));
         };
@@ -176,7 +190,9 @@ impl Broker {
         if !self.control.is_active() {
             return self.fx.reply(outer, envelope.refuse(version, ErrorCode::NotController, ""));
         }
-        let origin = Origin::Envelope { outer, version: inner.version, correlation_id: inner.correlation_id };
+        let user = forward::user_of(envelope);
+        let origin =
+            Origin::Envelope { outer, version: inner.version, correlation_id: inner.correlation_id, user };
         let token = self.token(origin);
         let host = String::new();
         let client = inner.client_id.map(|id| ClientInfo { client_id: id.to_string(), host });
@@ -212,10 +228,7 @@ fn is_for_controller(request: &Request) -> bool {
 
 impl Serve<ApiVersionsRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: ApiVersionsRequest, asked: Asked) {
-        let answer = match api_versions::error_of(&request, asked.version, &self.config) {
-            None => api_versions::supported(asked.version, self.image.features(), self.replayed),
-            Some(error) => request.refuse(asked.version, error, ""),
-        };
+        let answer = api_versions::answer(&request, asked.version, &self.config, &self.image, self.replayed);
         self.fx.reply(asked.token, answer);
     }
 }
@@ -230,7 +243,10 @@ impl Serve<FetchRequest, Asked, ()> for Broker {
         }
         if let Some(client) = &client {
             self.tell_positions(&client.client_id, &request);
-            request.max_bytes = request.max_bytes.min(fetch_bytes_max(&self.image, &client.client_id));
+            if !self.image.quotas().is_empty() {
+                let bytes_max = fetch_bytes_max(&self.image, &self.user_of(token), &client.client_id);
+                request.max_bytes = request.max_bytes.min(bytes_max);
+            }
         }
         let call = Call { turn: Turn { now, fx: &mut self.fx }, token, version };
         self.replicas.fetch(call, request, client.is_some());

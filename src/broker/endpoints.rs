@@ -1,29 +1,56 @@
-//! The addresses of brokers in responses. A Kafka broker may have several listeners, and names all brokers by their
-//! addresses on the listener that the request came in on. Here clients in the cluster's process use the registered
-//! addresses. Clients that come through TCP use each broker's port, and its advertised host or else the host at which they
-//! have reached one broker.
+//! The addresses of brokers in responses. As in Kafka, a response names all brokers by their addresses on the listener
+//! that the request came in on. Clients in the cluster's process have no listener, and get the registered addresses.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::BrokerId;
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
-/// The addresses of the brokers for clients that come through TCP.
+/// How a client has reached this broker through TCP.
+#[derive(Debug, Clone)]
+pub(super) struct Reached {
+    /// The listener's number, from 0.
+    pub listener: u8,
+    /// The address or name that the client has used. Brokers that advertise no host are named by it.
+    pub host: StrBytes,
+}
+
+/// The addresses of the brokers for clients that come through TCP, by listener and broker.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Endpoints {
-    pub ports: SortedMap<BrokerId, u16>,
+    ports: SortedMap<(u8, BrokerId), u16>,
     /// Of the brokers that advertise one.
-    pub hosts: SortedMap<BrokerId, StrBytes>,
+    hosts: SortedMap<(u8, BrokerId), StrBytes>,
+}
+
+/// Replaces the entries of one listener.
+fn replace<T: Clone>(
+    all: &mut SortedMap<(u8, BrokerId), T>,
+    listener: u8,
+    entries: impl Iterator<Item = (BrokerId, T)>,
+) {
+    let others = all.iter().filter(|((of, _), _)| *of != listener).map(|(key, value)| (*key, value.clone()));
+    *all = others.chain(entries.map(|(id, value)| ((listener, id), value))).collect();
 }
 
 impl Endpoints {
-    /// Names the brokers in a response to a client that has `reached` this broker at that host. Leaves out brokers without
-    /// a port, as Kafka does with brokers that lack the listener.
-    pub fn readdress(&self, response: &mut Response, reached: &StrBytes) {
-        let host_of = |id| self.hosts.get(&BrokerId(id)).unwrap_or(reached).clone();
+    /// Sets the port of each broker on a listener.
+    pub fn set_ports(&mut self, listener: u8, ports: Vec<(BrokerId, u16)>) {
+        replace(&mut self.ports, listener, ports.into_iter());
+    }
+
+    /// Sets the host of each broker that advertises one on a listener.
+    pub fn set_hosts(&mut self, listener: u8, hosts: Vec<(BrokerId, String)>) {
+        replace(&mut self.hosts, listener, hosts.into_iter().map(|(id, host)| (id, host.into())));
+    }
+
+    /// Names the brokers in a response. Like Kafka, it leaves out the brokers that lack the client's listener.
+    pub fn readdress(&self, response: &mut Response, reached: &Reached) {
+        let port_of = |id| self.ports.get(&(reached.listener, BrokerId(id)));
+        let host_of = |id| self.hosts.get(&(reached.listener, BrokerId(id))).unwrap_or(&reached.host).clone();
         macro_rules! each {
             ($brokers:expr, $id:ident) => {
                 $brokers.retain_mut(|broker| {
-                    let port = self.ports.get(&BrokerId(broker.$id.0));
+                    let port = port_of(broker.$id.0);
                     broker.host = host_of(broker.$id.0);
                     broker.port = port.copied().map_or(-1, i32::from);
                     port.is_some()
@@ -44,7 +71,7 @@ impl Endpoints {
                 let listed =
                     listed.map(|one| (&mut one.error_code, &one.node_id, &mut one.host, &mut one.port));
                 for (error, id, of, port) in listed.chain([alone]).filter(|(error, ..)| **error == 0) {
-                    match self.ports.get(&BrokerId(id.0)) {
+                    match port_of(id.0) {
                         Some(own) => (*of, *port) = (host_of(id.0), i32::from(*own)),
                         None => *error = ErrorCode::CoordinatorNotAvailable.code(),
                     }
@@ -69,8 +96,9 @@ mod tests {
     /// The response to a client that has reached a broker at `here`, when only broker 1 has a port.
     fn readdressed<T: Into<Response>>(response: T) -> Response {
         let mut response = response.into();
-        let ports = [(BrokerId(1), 9092)].into_iter().collect();
-        Endpoints { ports, ..Endpoints::default() }.readdress(&mut response, &"here".into());
+        let mut endpoints = Endpoints::default();
+        endpoints.set_ports(0, vec![(BrokerId(1), 9092)]);
+        endpoints.readdress(&mut response, &Reached { listener: 0, host: "here".into() });
         response
     }
 
@@ -85,19 +113,24 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_hint_names_the_advertised_host_of_a_broker_that_has_one() {
-        let endpoints = Endpoints {
-            ports: [(BrokerId(1), 9092), (BrokerId(2), 19093)].into_iter().collect(),
-            hosts: [(BrokerId(2), "proxy".into())].into_iter().collect(),
-        };
+    fn a_leader_hint_has_the_ports_and_advertised_hosts_of_the_clients_listener() {
+        let mut endpoints = Endpoints::default();
+        endpoints.set_ports(1, vec![(BrokerId(1), 1), (BrokerId(2), 2)]);
+        endpoints.set_ports(0, vec![(BrokerId(1), 9092), (BrokerId(2), 19093)]);
+        endpoints.set_hosts(0, vec![(BrokerId(2), "proxy".into())]);
+        endpoints.set_ports(1, vec![(BrokerId(2), 29093)]);
+        endpoints.set_hosts(1, vec![]);
         let leader = |id| NodeEndpoint::default().with_node_id(NodeId(id));
-        let mut response = ProduceResponse::default().with_node_endpoints(vec![leader(1), leader(2)]).into();
-        endpoints.readdress(&mut response, &"here".into());
-        let told = vec![
-            leader(1).with_host("here".into()).with_port(9092),
-            leader(2).with_host("proxy".into()).with_port(19093),
-        ];
-        assert_eq!(response, ProduceResponse::default().with_node_endpoints(told).into());
+        let at = |id, host: &'static str, port| leader(id).with_host(host.into()).with_port(port);
+        let hints = |leaders| Response::from(ProduceResponse::default().with_node_endpoints(leaders));
+        let told = |listener| {
+            let mut response = hints(vec![leader(1), leader(2)]);
+            endpoints.readdress(&mut response, &Reached { listener, host: "here".into() });
+            response
+        };
+        assert_eq!(told(0), hints(vec![at(1, "here", 9092), at(2, "proxy", 19093)]));
+        assert_eq!(told(1), hints(vec![at(2, "here", 29093)]));
+        assert_eq!(told(2), hints(vec![]));
     }
 
     #[test]

@@ -9,26 +9,34 @@ use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
+use tabmq_controller::ANONYMOUS;
 use tabmq_effects::{Asker, Lane, PeerResult, Reply, RequestId, Turn};
+use tabmq_protocol::compact::{Reader, Writer};
 use tabmq_protocol::messages::{EnvelopeRequest, EnvelopeResponse};
-use tabmq_protocol::{ErrorCode, Request, Response, decode_response, encode_request, encode_response};
+use tabmq_protocol::{
+    ErrorCode, Request, Response, StrBytes, decode_response, encode_request, encode_response,
+};
 
 use super::Asked;
 
 /// Time between two attempts.
 const RETRY: Duration = Duration::from_millis(50);
 
-/// Requests on their way to the controller.
-#[derive(Debug, Clone, Default)]
+/// The message of REQUEST_TIMED_OUT.
+pub const TIMED_OUT: &str = "The controller did not answer in time.";
+
+/// Requests on their way to the controller. It has no `Debug`, because they may contain keys.
+#[derive(Clone, Default)]
 pub struct Forwarder {
     next: u64,
     requests: SortedMap<u64, Forwarded>,
     in_flight: SortedMap<RequestId, u64>,
 }
 
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 struct Forwarded {
     asked: Asked,
+    user: StrBytes,
     body: Request,
     deadline: Instant,
     /// When to try next; `None` while an attempt is under way.
@@ -36,11 +44,12 @@ struct Forwarded {
 }
 
 impl Forwarder {
-    /// Forwards a request. The client gets a response by `deadline` at the latest.
-    pub(super) fn accept(&mut self, asked: Asked, body: Request, deadline: Instant) {
+    /// Forwards a request. The client gets a response by `deadline` at the latest. An Envelope is sent as it is, and
+    /// its reply is an Envelope too.
+    pub(super) fn accept(&mut self, asked: Asked, user: StrBytes, body: Request, deadline: Instant) {
         self.next += 1;
         let retry_at = Some(asked.now);
-        let forwarded = Forwarded { asked, body, deadline, retry_at };
+        let forwarded = Forwarded { asked, user, body, deadline, retry_at };
         self.requests.insert(self.next, forwarded);
     }
 
@@ -50,9 +59,8 @@ impl Forwarder {
         for number in numbers {
             let Some(request) = self.requests.get_mut(&number) else { continue };
             if request.deadline <= turn.now {
-                let message = "The controller did not answer in time.";
                 let response =
-                    request.body.refuse(request.asked.version, ErrorCode::RequestTimedOut, message);
+                    request.body.refuse(request.asked.version, ErrorCode::RequestTimedOut, TIMED_OUT);
                 turn.fx.replies.push_back((request.asked.token, Reply::Response(response)));
                 self.requests.remove(&number);
                 self.in_flight.retain(|_, waiting| *waiting != number);
@@ -66,7 +74,7 @@ impl Forwarder {
                 continue;
             };
             let left = request.deadline.since(turn.now);
-            let envelope = envelope(&request.asked, &request.body);
+            let envelope = envelope(request);
             request.retry_at = None;
             let id = turn.fx.request(Asker::Forwarder, controller, Lane::Forward, envelope.into(), left);
             self.in_flight.insert(id, number);
@@ -94,16 +102,41 @@ impl Forwarder {
     }
 }
 
-/// The request in its own version and with the client's id: the controller needs both for the client's quota.
-fn envelope(asked: &Asked, body: &Request) -> EnvelopeRequest {
+/// The request in its own version and with the client's id and user: the controller needs them for the client's quota.
+fn envelope(Forwarded { asked, user, body, .. }: &Forwarded) -> EnvelopeRequest {
+    if let Request::Envelope(envelope) = body {
+        return envelope.clone();
+    }
     let client_id = asked.client.as_ref().map(|client| client.client_id.as_str());
     let bytes = match encode_request(asked.version, 0, client_id, body.clone()) {
         Ok(bytes) => bytes,
         Err(error) => panic!("a request that was read can't be written: {error}"),
     };
+    envelope_of(bytes.slice(4..), user)
+}
+
+/// Wraps a request frame without its length. A user that has logged in is named in Kafka's `DefaultPrincipalData`: the
+/// version 0, the type, the name, and whether it has used a delegation token.
+pub fn envelope_of(frame: Bytes, user: &str) -> EnvelopeRequest {
+    let mut principal = Writer::default();
+    if user != ANONYMOUS {
+        principal.i16(0);
+        principal.string("User");
+        principal.string(user);
+        principal.bool(false);
+        principal.no_tags();
+    }
     EnvelopeRequest::default()
-        .with_request_data(bytes.slice(4..))
+        .with_request_data(frame)
+        .with_request_principal(Some(principal.finish().into()))
         .with_client_host_address(Bytes::from_static(&[127, 0, 0, 1]))
+}
+
+/// The user that `envelope_of` has named.
+pub fn user_of(envelope: &EnvelopeRequest) -> StrBytes {
+    let mut principal = Reader::new(envelope.request_principal.as_deref().unwrap_or_default());
+    let name = principal.i16().and_then(|_| principal.string()).and_then(|_| principal.string());
+    name.map_or(ANONYMOUS.into(), StrBytes::from)
 }
 
 /// Wraps the controller's response in an Envelope response.
@@ -121,6 +154,9 @@ fn answer(asked: &Asked, body: &Request, result: PeerResult) -> Option<Response>
     let Ok(Response::Envelope(envelope)) = result else { return None };
     if envelope.error_code != 0 {
         return None;
+    }
+    if let Request::Envelope(_) = body {
+        return Some(envelope.into());
     }
     let bytes = envelope.response_data?;
     decode_response(body.key(), asked.version, bytes).ok().map(|(_, response)| response)

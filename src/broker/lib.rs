@@ -13,6 +13,7 @@ mod api_versions;
 mod connections;
 mod control;
 mod coordinators;
+mod credentials;
 mod describe;
 mod describe_topic_partitions;
 mod dispatch;
@@ -21,6 +22,7 @@ mod faults;
 mod forward;
 mod lifecycle;
 mod log_queries;
+mod logins;
 mod markers;
 mod metadata;
 mod metrics;
@@ -33,6 +35,8 @@ mod senders;
 mod shares;
 mod shutdown;
 mod sleep;
+#[cfg(test)]
+mod tests;
 mod verifier;
 
 use std::collections::VecDeque;
@@ -56,18 +60,19 @@ use tabmq_coordinator::{ClientInfo, GroupCoordinator, ShareCoordinator, Transact
 use tabmq_effects::{Asker, Effects, PeerError, PeerResult, Reply, ReplyToken, RequestId, StorageUser, Turn};
 use tabmq_log::Opened;
 use tabmq_log::io::{IoId, IoOp, IoResult};
-use tabmq_protocol::newest_version;
+use tabmq_protocol::{StrBytes, newest_version};
 use tabmq_quorum::Quorum;
 use tabmq_replica::{ReplicaManager, Space};
 use tabmq_share::Shares;
 
 use additions::Additions;
-use connections::{ConnOutput, Connections, Place, is_poll};
+use connections::{ConnOutput, Connections, Incoming, Place, is_poll};
 use control::ControlPlane;
 use coordinators::Coordinators;
 use faults::Faults;
 use forward::Forwarder;
 use lifecycle::{CLEAN_SHUTDOWN_KEY, Lifecycle};
+use logins::Logins;
 use markers::Markers;
 use metrics::Metrics;
 use producer_ids::ProducerIds;
@@ -179,11 +184,15 @@ enum Origin {
     /// A connection.
     Conn(Place),
     /// The forwarded request in the envelope of `outer`.
-    Envelope { outer: ReplyToken, version: i16, correlation_id: i32 },
+    Envelope { outer: ReplyToken, version: i16, correlation_id: i32, user: StrBytes },
+    /// A client's AlterUserScramCredentials. The reply is an envelope; if that has no response, the client gets `late`.
+    Credentials { place: Place, late: Bytes },
+    /// The envelope of `outer`, once all brokers have replayed the metadata log up to `end`.
+    Propagating { outer: ReplyToken, end: Offset },
     /// This broker itself: it sent the request to its own address.
     Loopback(RequestId),
     /// No receiver: this broker creates topics that a client's Metadata request named.
-    Creating(Vec<TopicName>),
+    Creating { topics: Vec<TopicName>, user: StrBytes },
 }
 
 /// One broker of a cluster, in combined mode: broker and, if it is one of the voters, controller.
@@ -193,6 +202,7 @@ pub struct Broker {
     fx: Effects,
     outputs: VecDeque<Output>,
     connections: Connections,
+    logins: Logins,
     origins: SortedMap<ReplyToken, Origin>,
     next_token: u64,
     /// Storage operations under way.
@@ -262,6 +272,7 @@ impl Broker {
             config,
             fx,
             outputs: VecDeque::new(),
+            logins: Logins::default(),
             origins: SortedMap::new(),
             next_token: 0,
             ios: SortedMap::new(),
@@ -315,19 +326,24 @@ impl Broker {
                     self.peer_answered(now, broker, id, result);
                 }
             }
+            Input::Frame { from, bytes } if self.logins.is_pending(from) => {
+                self.login_received(now, from, &bytes)
+            }
             Input::Frame { from, bytes } => {
                 self.connections.received(from, bytes);
                 self.serve_waiting(now);
             }
             Input::Taken { by, bytes } => {
                 self.connections.taken(by, bytes);
+                self.resume_login(now, by);
                 self.serve_waiting(now);
             }
             Input::Opened { conn, host } => self.connections.opened(conn, host),
-            Input::Reached { conn, host } => self.connections.reached(conn, host),
-            Input::Ports(ports) => self.connections.set_ports(ports),
-            Input::Hosts(hosts) => self.connections.set_hosts(hosts),
+            Input::Reached { conn, host } => self.set_listener(conn, 0, host),
+            Input::Ports(ports) => self.connections.endpoints.set_ports(0, ports),
+            Input::Hosts(hosts) => self.connections.endpoints.set_hosts(0, hosts),
             Input::Closed(conn) => {
+                self.logins.closed(conn);
                 let unanswered = self.connections.closed(conn);
                 if let Some(conn) = shares::client_conn(conn) {
                     self.shares.disconnected(conn);
@@ -354,7 +370,10 @@ impl Broker {
             Input::StorageFull(full) => self.replicas.set_storage_full(full),
             Input::Worked(took) => self.quotas.worked(now, &self.image, took),
             Input::ShutDown => self.lifecycle.shut_down(now),
-            Input::Tick => self.replicas.step(&mut Turn { now, fx: &mut self.fx }),
+            Input::Tick => {
+                self.replicas.step(&mut Turn { now, fx: &mut self.fx });
+                self.derive_next_keys(now);
+            }
         }
         self.settle(now);
     }
@@ -385,7 +404,18 @@ impl Broker {
     /// True while a request of the client may not be served yet. Until then a host should read no more bytes from the
     /// client, if it can.
     pub fn is_behind(&self, conn: Conn) -> bool {
-        self.connections.is_behind(conn)
+        self.connections.is_behind(conn) || self.logins.is_behind(conn)
+    }
+
+    /// As `Input::Reached`, which stands for listener 0. Listeners are numbered from 0.
+    pub fn set_listener(&mut self, conn: Conn, listener: u8, reached: String) {
+        self.connections.reached(conn, listener, reached);
+    }
+
+    /// As `Input::Ports` and `Input::Hosts`, which stand for listener 0.
+    pub fn advertise(&mut self, listener: u8, ports: Vec<(BrokerId, u16)>, hosts: Vec<(BrokerId, String)>) {
+        self.connections.endpoints.set_ports(listener, ports);
+        self.connections.endpoints.set_hosts(listener, hosts);
     }
 
     /// Sets the message with which records are refused while the storage is full (`Input::StorageFull`).
@@ -462,6 +492,8 @@ impl Broker {
             self.tick_controller(now);
             self.replay_committed(now);
             self.end_recheck(now);
+            self.tick_logins(now);
+            self.fx.replies.extend(std::iter::from_fn(|| self.control.propagation.pop_due(now, &self.image)));
             self.drive_coordinators(now);
             self.end_transactions(now);
             self.replicas.take_changed_logs().for_each(|log| self.shares.log_changed(log));
@@ -492,9 +524,14 @@ impl Broker {
     fn serve_waiting(&mut self, now: Instant) -> bool {
         let mut served = false;
         while let Some((place, request)) = self.connections.next_request() {
-            let token = self.token(Origin::Conn(place));
-            self.metrics.request(now, token, request.key);
-            self.serve(now, token, place.conn, request);
+            match request {
+                Incoming::Listed(request) => {
+                    let token = self.token(Origin::Conn(place));
+                    self.metrics.request(now, token, request.key);
+                    self.serve(now, token, place.conn, request);
+                }
+                Incoming::Login(frame) => self.serve_login_api(now, place, frame),
+            }
             served = true;
         }
         served
@@ -566,7 +603,12 @@ impl Broker {
         }
         match self.origins.remove(&token) {
             Some(Origin::Conn(place)) => self.connections.reply(place, reply),
-            Some(Origin::Envelope { outer, version, correlation_id }) => {
+            Some(Origin::Credentials { place, late }) => self.credentials_answered(place, reply, late),
+            Some(Origin::Propagating { outer, end }) if self.control.is_active() => {
+                self.control.propagation.hold(now, end, outer, reply)
+            }
+            Some(Origin::Propagating { outer, .. }) => self.answer(now, outer, reply),
+            Some(Origin::Envelope { outer, version, correlation_id, .. }) => {
                 let reply = forward::wrap(reply, version, correlation_id);
                 self.answer(now, outer, reply);
             }
@@ -577,7 +619,7 @@ impl Broker {
                 };
                 self.loopback.push_back((id, result));
             }
-            Some(Origin::Creating(topics)) => {
+            Some(Origin::Creating { topics, .. }) => {
                 for topic in &topics {
                     self.creating.remove(topic);
                 }
@@ -622,6 +664,8 @@ impl Broker {
     fn next_deadline(&mut self) -> Option<Instant> {
         [
             self.connections.next_deadline(),
+            self.logins.next_deadline(),
+            self.control.propagation.next_deadline(),
             self.quorum.next_deadline(),
             self.control.next_deadline(),
             self.replicas.next_deadline(),

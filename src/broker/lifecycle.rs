@@ -42,6 +42,8 @@ pub struct Lifecycle {
     halted: bool,
     /// True if the heartbeat in flight was sent before this broker had caught up.
     beats_again: bool,
+    /// True if the controller waits for a newer offset than that of the last heartbeat.
+    owes_offset: bool,
     in_flight: Option<RequestId>,
     next_at: Instant,
 }
@@ -61,6 +63,7 @@ impl Lifecycle {
             stopped: false,
             halted: false,
             beats_again: false,
+            owes_offset: false,
             in_flight: None,
             next_at: now,
         }
@@ -128,6 +131,12 @@ impl Lifecycle {
         }
     }
 
+    /// Sends the next heartbeat as soon as possible, because the controller waits for the offset in it.
+    pub fn report_offset(&mut self, now: Instant) {
+        self.owes_offset = true;
+        self.next_at = now;
+    }
+
     /// Sets the time of the next heartbeat.
     pub fn beat_at(&mut self, at: Instant) {
         self.next_at = at;
@@ -148,6 +157,7 @@ impl Lifecycle {
             self.next_at = turn.now + RETRY;
             return;
         };
+        self.owes_offset = false;
         let timeout = config.request_timeout().min(config.broker_session_timeout());
         self.in_flight = Some(match self.epoch {
             None => {
@@ -200,7 +210,7 @@ impl Lifecycle {
                     turn.fx.event(ClusterEvent::BrokerState { state });
                 }
                 self.next_at = turn.now + config.broker_heartbeat_interval().min(self.pace());
-                if std::mem::take(&mut self.beats_again) && self.fenced {
+                if (std::mem::take(&mut self.beats_again) && self.fenced) || self.owes_offset {
                     self.next_at = turn.now;
                 }
                 self.stopped = self.want_shut_down && response.should_shut_down;

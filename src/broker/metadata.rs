@@ -5,7 +5,7 @@ use tabmq_base::config::{Creation, InternalTopic, KeyType};
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_name};
-use tabmq_controller::{PartitionState, Topic};
+use tabmq_controller::{ANONYMOUS, PartitionState, Topic};
 use tabmq_coordinator::{ClientInfo, partition_for};
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
@@ -38,6 +38,9 @@ pub(super) const TOPIC_OPERATIONS: i32 =
 /// The operations that a client may perform on the cluster: create, alter, describe, cluster action, describe configs,
 /// alter configs, idempotent write.
 pub(super) const CLUSTER_OPERATIONS: i32 = 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
+
+/// The client that causes the creation of a topic, and its user.
+type Creator = (ClientInfo, StrBytes);
 
 impl Broker {
     fn serve_metadata(&mut self, asked: &Asked, request: &MetadataRequest) {
@@ -94,7 +97,10 @@ impl Broker {
                 }
             });
         }
-        self.create_missing_topics(now, client.clone(), &missing);
+        if !missing.is_empty() {
+            let creator = client.clone().map(|client| (client, self.user_of(token)));
+            self.create_missing_topics(now, creator, &missing);
+        }
         let brokers = self.image.brokers().filter(|(_, broker)| !broker.fenced).map(|(id, broker)| {
             MetadataResponseBroker::default()
                 .with_node_id(messages::BrokerId(id.0))
@@ -160,17 +166,17 @@ impl Broker {
     }
 
     /// Creates topics that a client's Metadata request named. The client finds them with its next Metadata request.
-    fn create_missing_topics(&mut self, now: Instant, client: Option<ClientInfo>, names: &[String]) {
+    fn create_missing_topics(&mut self, now: Instant, creator: Option<Creator>, names: &[String]) {
         let (internal, others): (Vec<_>, Vec<_>) =
             names.iter().partition(|name| InternalTopic::named(name).is_some());
-        internal.into_iter().for_each(|name| self.create_missing_topic(now, client.clone(), name));
+        internal.into_iter().for_each(|name| self.create_missing_topic(now, creator.clone(), name));
         let count = (CREATED_PARTITIONS_MAX / self.config.num_partitions().max(1) as usize).max(1);
         let topics = others.into_iter().map(|name| (name.as_str(), self.creation_of(name))).collect();
-        self.create_topics(now, client, topics, count);
+        self.create_topics(now, creator, topics, count);
     }
 
-    fn create_missing_topic(&mut self, now: Instant, client: Option<ClientInfo>, name: &str) {
-        self.create_topic(now, client, name, self.creation_of(name));
+    fn create_missing_topic(&mut self, now: Instant, creator: Option<Creator>, name: &str) {
+        self.create_topic(now, creator, name, self.creation_of(name));
     }
 
     fn creation_of(&self, name: &str) -> Creation {
@@ -182,18 +188,18 @@ impl Broker {
     pub(super) fn create_topic(
         &mut self,
         now: Instant,
-        client: Option<ClientInfo>,
+        creator: Option<Creator>,
         name: &str,
         creation: Creation,
     ) {
-        self.create_topics(now, client, vec![(name, creation)], 1);
+        self.create_topics(now, creator, vec![(name, creation)], 1);
     }
 
     /// Creates up to `count` of the topics, with one request.
     fn create_topics(
         &mut self,
         now: Instant,
-        client: Option<ClientInfo>,
+        creator: Option<Creator>,
         topics: Vec<(&str, Creation)>,
         count: usize,
     ) {
@@ -203,7 +209,9 @@ impl Broker {
             return;
         }
         let names = topics.iter().map(|topic| TopicName::from(topic.name.as_str())).collect();
-        let (token, version) = (self.token(Origin::Creating(names)), newest_version(ApiKey::CreateTopics));
+        let (client, user) = creator.unzip();
+        let origin = Origin::Creating { topics: names, user: user.unwrap_or(ANONYMOUS.into()) };
+        let (token, version) = (self.token(origin), newest_version(ApiKey::CreateTopics));
         let request = CreateTopicsRequest::default()
             .with_topics(topics)
             .with_timeout_ms(self.config.request_timeout().as_millis() as i32);

@@ -4,8 +4,8 @@
 //! A broker knows when it asked to be woken. If that time is long past, the controller may have fenced the broker and
 //! elected other leaders, and the broker's queue still has requests from before the pause. The broker therefore appends
 //! nothing, serves no consumer and acknowledges nothing until the quorum has confirmed which records are committed and
-//! the broker has replayed them. The sessions of group members and brokers that it watches are extended by the length
-//! of the pause.
+//! the broker has replayed them. The sessions of group members and brokers that it watches, and the time for logins, are
+//! extended by the length of the pause.
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Duration, Instant};
@@ -34,6 +34,7 @@ impl Broker {
         self.quorum.time_jumped(&mut Turn { now, fx: &mut self.fx }, late);
         self.control.controller.time_jumped(late);
         self.coordinators.time_jumped(late);
+        self.logins.time_jumped(late);
         self.replicas.suspend();
         self.coordinators.set_suspended(self.replicas.is_suspended());
     }

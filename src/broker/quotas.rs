@@ -10,8 +10,8 @@
 //! | `connection_creation_rate` | nothing: it limits IP addresses, and all clients are on this machine |
 //!
 //! As in Kafka, a rate is averaged over eleven windows of one second, so that a short burst is not throttled. If several
-//! quotas match a client, the most specific one applies (`MetadataImage::quota_of`). All connections with the same user and
-//! client id share one rate.
+//! quotas match a client, the most specific one applies (`MetadataImage::quota_of_user`). A quota of a user has one
+//! rate for all of that user's connections, and so on for a client id and for both.
 
 use std::collections::VecDeque;
 
@@ -50,9 +50,9 @@ pub struct Quotas {
     rates: SortedMap<(&'static str, QuotaEntity), Rate>,
     /// The number of rates after old ones were last removed.
     rates_kept: usize,
-    /// The clients whose requests were served since the last call of `worked`. Empty if no client has a quota for
-    /// `request_percentage`.
-    served: Vec<String>,
+    /// The users and client ids whose requests were served since the last call of `worked`. Empty if no client has a quota
+    /// for `request_percentage`.
+    served: Vec<(StrBytes, String)>,
 }
 
 /// The start of each window, and the bytes or percent-seconds in it.
@@ -86,8 +86,8 @@ impl Rate {
 }
 
 /// Maximum bytes of one fetch response: a larger one would be throttled even if the client had fetched nothing before.
-pub fn fetch_bytes_max(image: &MetadataImage, client_id: &str) -> i32 {
-    let quota = image.quota_of(client_id, FETCHED);
+pub fn fetch_bytes_max(image: &MetadataImage, user: &str, client_id: &str) -> i32 {
+    let quota = image.quota_of_user(user, client_id, FETCHED);
     quota.map_or(i32::MAX, |(_, limit)| (limit * ((WINDOWS - 1) * WINDOW_MS / 1000) as f64) as i32)
 }
 
@@ -97,10 +97,10 @@ pub fn counts_time(image: &MetadataImage) -> bool {
 }
 
 impl Quotas {
-    /// Notes that a client's request is served in this turn.
-    pub fn serves(&mut self, image: &MetadataImage, client_id: &str) {
+    /// Notes that a client's request is served in this turn. `client` returns its user and its client id.
+    pub fn serves(&mut self, image: &MetadataImage, client: impl FnOnce() -> (StrBytes, String)) {
         match counts_time(image) {
-            true => self.served.push(client_id.to_owned()),
+            true => self.served.push(client()),
             false => self.served.clear(),
         }
     }
@@ -109,8 +109,8 @@ impl Quotas {
     pub fn worked(&mut self, now: Instant, image: &MetadataImage, took: Duration) {
         let clients = std::mem::take(&mut self.served);
         let percent = took.as_secs_f64() * 100.0 / clients.len().max(1) as f64;
-        for client_id in &clients {
-            if let Some((entity, _)) = image.quota_of(client_id, WORKED) {
+        for (user, client_id) in &clients {
+            if let Some((entity, _)) = image.quota_of_user(user, client_id, WORKED) {
                 self.rates.entry((WORKED, entity)).or_default().record(now, percent);
             }
         }
@@ -147,7 +147,7 @@ impl Quotas {
             _ => None,
         };
         let carried = carried.and_then(|(key, bytes)| {
-            let (entity, limit) = image.quota_of(asked.client_id, key)?;
+            let (entity, limit) = image.quota_of_user(asked.user, asked.client_id, key)?;
             Some(((key, entity), limit, bytes))
         });
         let mut time = told;
@@ -157,7 +157,7 @@ impl Quotas {
             time = time.max(rate.excess(now, *limit));
         }
         let Reply::Response(response) = reply else { return time };
-        if let Some((entity, limit)) = image.quota_of(asked.client_id, WORKED) {
+        if let Some((entity, limit)) = image.quota_of_user(asked.user, asked.client_id, WORKED) {
             let excess =
                 self.rates.get(&(WORKED, entity)).map_or(Duration::ZERO, |rate| rate.excess(now, limit));
             time = time.max(excess.min(WORKED_THROTTLE_MAX));

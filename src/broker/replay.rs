@@ -8,7 +8,7 @@ use tabmq_base::config::{
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, Offset, TopicId, TopicName, TopicPartition};
-use tabmq_controller::{Changes, MetadataRecord, Resource};
+use tabmq_controller::{Changes, LogRecord, Resource};
 use tabmq_coordinator::KnownTopic;
 use tabmq_effects::Turn;
 use tabmq_protocol::batch::batches;
@@ -30,7 +30,7 @@ impl Broker {
             }
         }
         if self.quorum.wants_snapshot(now) {
-            let values = self.image.records().iter().map(MetadataRecord::encode).collect();
+            let values = self.image.log_records().map(|record| record.encode()).collect();
             self.quorum.write_snapshot(&mut Turn { now, fx: &mut self.fx }, values);
         }
         if std::mem::take(&mut self.unapplied.configs) {
@@ -90,9 +90,13 @@ impl Broker {
             };
             for record in records {
                 let value = record.value.unwrap_or_default();
-                match MetadataRecord::decode(&value) {
-                    Ok(decoded) => self.image.replay(&decoded, &mut self.unapplied),
-                    Err(_) => panic!("the metadata record at {} has an unknown schema", record.offset),
+                let Ok(decoded) = LogRecord::decode(&value) else {
+                    panic!("the metadata record at {} has an unknown schema", record.offset);
+                };
+                decoded.replay(&mut self.image, &mut self.unapplied);
+                if let LogRecord::Credential(_) = decoded {
+                    // The response to this change waits for it: see `credentials`.
+                    self.lifecycle.report_offset(self.turn_at);
                 }
             }
         }

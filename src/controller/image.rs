@@ -4,7 +4,9 @@
 use tabmq_base::config::InternalTopic;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{BrokerEpoch, BrokerId, PartitionIndex, ProducerId, TopicId, TopicName, Uuid};
+use tabmq_sasl::users;
 
+use super::credential_record::CredentialRecord;
 use super::partition::PartitionState;
 use super::quotas::{QuotaEntity, QuotaValue};
 use super::record::{MetadataRecord, Resource};
@@ -73,7 +75,7 @@ pub(super) struct Sizes {
     pub(super) topics: usize,
     /// The replicas of these topics' partitions.
     pub(super) replicas: usize,
-    /// The `setting_bytes` of all configs and quotas.
+    /// The `setting_bytes` of all configs and quotas, and the size of the credentials.
     pub(super) settings_bytes: usize,
 }
 
@@ -116,6 +118,7 @@ pub struct MetadataImage {
     /// The features that were set to level 0.
     disabled_features: SortedSet<String>,
     quotas: SortedMap<QuotaEntity, SortedMap<String, QuotaValue>>,
+    credentials: users::Changes,
     next_producer_id: ProducerId,
     /// The topics by their `collision_key`.
     collisions: SortedMap<String, TopicName>,
@@ -192,6 +195,21 @@ impl MetadataImage {
             MetadataRecord::ProducerIds { next, .. } => self.next_producer_id = *next,
             MetadataRecord::NoOp => {}
         }
+    }
+
+    /// Replays a record of SCRAM credentials.
+    pub fn replay_credential(&mut self, record: &CredentialRecord) {
+        let CredentialRecord { user, mechanism, change } = record;
+        let own = self.credentials.entry(user.clone()).or_default();
+        let before = match change {
+            Some(change) => own.insert(*mechanism, change.clone()),
+            None => own.remove(mechanism),
+        };
+        if own.is_empty() {
+            self.credentials.remove(user);
+        }
+        let before = CredentialRecord { user: user.clone(), mechanism: *mechanism, change: before };
+        self.sizes.settings_bytes = self.sizes.settings_bytes + record.stored_bytes() - before.stored_bytes();
     }
 
     fn remove_topic(&mut self, id: TopicId, changes: &mut Changes) {
@@ -365,6 +383,22 @@ impl MetadataImage {
     /// The quotas of clients.
     pub fn quotas(&self) -> &SortedMap<QuotaEntity, SortedMap<String, QuotaValue>> {
         &self.quotas
+    }
+
+    /// The stored changes of users' SCRAM credentials.
+    pub fn credentials(&self) -> &users::Changes {
+        &self.credentials
+    }
+
+    /// The records that make these changes.
+    pub(super) fn credential_records(&self) -> impl Iterator<Item = CredentialRecord> {
+        self.credentials.iter().flat_map(|(user, own)| {
+            own.iter().map(|(&mechanism, change)| CredentialRecord {
+                user: user.clone(),
+                mechanism,
+                change: Some(change.clone()),
+            })
+        })
     }
 
     /// The first producer id that is not allocated.

@@ -25,7 +25,7 @@ const REQUEST_PARTITIONS_MAX: usize = 10_000;
 const VALUE_BYTES_MAX: usize = i16::MAX as usize;
 /// The most configs of a resource. Only brokers accept unknown names, and can have that many.
 const CONFIGS_MAX: usize = 1000;
-/// The most bytes of all configs and quotas. With them, a snapshot of a full cluster stays below the quorum's limit.
+/// The most bytes of all configs, quotas and credentials. With them, a snapshot of a full cluster stays below the quorum's limit.
 const SETTINGS_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// See `session_grace`.

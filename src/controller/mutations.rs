@@ -62,9 +62,9 @@ impl Allowance {
 impl Controller {
     /// The quota of the client that sent a request. `strict_since` is the API's first version with the error
     /// THROTTLING_QUOTA_EXCEEDED.
-    pub(super) fn allowance(&self, asked: &Moment, strict_since: i16) -> Allowance {
+    pub(super) fn allowance(&self, user: &str, asked: &Moment, strict_since: i16) -> Allowance {
         let client_id = asked.client_id.as_deref();
-        let bucket = client_id.and_then(|client_id| self.image.quota_of(client_id, MUTATIONS));
+        let bucket = client_id.and_then(|client_id| self.image.quota_of_user(user, client_id, MUTATIONS));
         let is_strict = asked.version >= strict_since;
         Allowance { now: asked.now, bucket, is_strict, throttled: Duration::ZERO }
     }

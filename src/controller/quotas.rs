@@ -59,22 +59,27 @@ impl QuotaValue {
     }
 }
 
-/// The user name of every client, because there is no authentication.
-const USER: &str = "ANONYMOUS";
+/// The user name of a client that has not logged in.
+pub const ANONYMOUS: &str = "ANONYMOUS";
 
 impl MetadataImage {
+    /// As [`Self::quota_of_user`], for a client that has not logged in.
+    pub fn quota_of(&self, client_id: &str, key: &str) -> Option<(QuotaEntity, f64)> {
+        self.quota_of_user(ANONYMOUS, client_id, key)
+    }
+
     /// The value of the quota `key` that applies to a client, and the entity whose rate counts. The most specific quota
     /// applies: that of the user and client id, of the user, of the client id; for each of them the one with the name before
     /// the default.
-    pub fn quota_of(&self, client_id: &str, key: &str) -> Option<(QuotaEntity, f64)> {
+    pub fn quota_of_user(&self, user: &str, client_id: &str, key: &str) -> Option<(QuotaEntity, f64)> {
         if self.quotas().is_empty() {
             return None;
         }
-        let user = || [Some(USER.to_owned()), None].map(|name| (QuotaEntity::USER.to_owned(), name));
+        let users = [Some(user.to_owned()), None].map(|name| (QuotaEntity::USER.to_owned(), name));
         let client =
             || [Some(client_id.to_owned()), None].map(|name| (QuotaEntity::CLIENT_ID.to_owned(), name));
         let mut levels = Vec::new();
-        for user in user() {
+        for user in users {
             levels.extend(client().map(|client| vec![user.clone(), client]));
             levels.push(vec![user]);
         }
@@ -85,7 +90,7 @@ impl MetadataImage {
         })?;
         // A default quota applies to each client separately.
         let named = level.into_iter().map(|(kind, _)| {
-            let name = if kind == QuotaEntity::USER { USER } else { client_id };
+            let name = if kind == QuotaEntity::USER { user } else { client_id };
             (kind, Some(name.to_owned()))
         });
         Some((QuotaEntity::new(named.collect()), limit))

@@ -10,7 +10,7 @@ use super::record::{MetadataRecord, Resource};
 const NOBODY: (BrokerId, BrokerEpoch) = (BrokerId(-1), BrokerEpoch(-1));
 
 impl MetadataImage {
-    /// The records that build this image from an empty one.
+    /// The records that build this image from an empty one, except for its credentials. See [`Self::log_records`].
     pub fn records(&self) -> Vec<MetadataRecord> {
         let feature = |(name, level): (&String, &i16)| {
             let (name, level) = (name.clone(), *level);

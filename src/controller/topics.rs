@@ -14,7 +14,7 @@ use tabmq_protocol::messages::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse,
     DeleteTopicsRequest, DeleteTopicsResponse,
 };
-use tabmq_protocol::{ErrorCode, StrBytes};
+use tabmq_protocol::{ControllerRequest, ErrorCode, StrBytes};
 
 use tabmq_base::event::ClusterEvent;
 
@@ -24,7 +24,7 @@ use super::mutations::Allowance;
 use super::partition::PartitionState;
 use super::placement::place;
 use super::record::{MetadataRecord, Resource};
-use super::{Controller, Decision, Moment};
+use super::{ANONYMOUS, Controller, Decision, Moment};
 
 /// The first versions with the error THROTTLING_QUOTA_EXCEEDED.
 const CREATE_TOPICS_STRICT: i16 = 6;
@@ -497,23 +497,39 @@ fn same_width(assignments: &[Vec<BrokerId>], replication: usize) -> Result<(), R
     }
 }
 
+impl Controller {
+    /// Decides on a request of a client that has logged in as `user`, whose quotas apply.
+    pub fn serve_user(&mut self, user: &str, request: ControllerRequest, asked: Moment) -> Decision {
+        let allowance = |strict_since| self.allowance(user, &asked, strict_since);
+        match request {
+            ControllerRequest::CreateTopics(request) => {
+                self.create_topics(&request, allowance(CREATE_TOPICS_STRICT))
+            }
+            ControllerRequest::DeleteTopics(request) => {
+                self.delete_topics(&request, allowance(DELETE_TOPICS_STRICT))
+            }
+            ControllerRequest::CreatePartitions(request) => {
+                self.create_partitions(&request, allowance(CREATE_PARTITIONS_STRICT))
+            }
+            other => other.serve_by(self, asked),
+        }
+    }
+}
+
 impl Serve<CreateTopicsRequest, Moment, Decision> for Controller {
     fn serve(&mut self, request: CreateTopicsRequest, asked: Moment) -> Decision {
-        let allowance = self.allowance(&asked, CREATE_TOPICS_STRICT);
-        self.create_topics(&request, allowance)
+        self.serve_user(ANONYMOUS, ControllerRequest::CreateTopics(request), asked)
     }
 }
 
 impl Serve<DeleteTopicsRequest, Moment, Decision> for Controller {
     fn serve(&mut self, request: DeleteTopicsRequest, asked: Moment) -> Decision {
-        let allowance = self.allowance(&asked, DELETE_TOPICS_STRICT);
-        self.delete_topics(&request, allowance)
+        self.serve_user(ANONYMOUS, ControllerRequest::DeleteTopics(request), asked)
     }
 }
 
 impl Serve<CreatePartitionsRequest, Moment, Decision> for Controller {
     fn serve(&mut self, request: CreatePartitionsRequest, asked: Moment) -> Decision {
-        let allowance = self.allowance(&asked, CREATE_PARTITIONS_STRICT);
-        self.create_partitions(&request, allowance)
+        self.serve_user(ANONYMOUS, ControllerRequest::CreatePartitions(request), asked)
     }
 }

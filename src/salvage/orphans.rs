@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tabmq_base::config::{OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC};
 use tabmq_base::types::{LeaderEpoch, LogId, METADATA_TOPIC, Offset, PartitionIndex, TopicId, Uuid};
-use tabmq_controller::MetadataRecord;
+use tabmq_controller::LogRecord;
 use tabmq_coordinator::schema::GroupRecord;
 use tabmq_coordinator::share::schema::ShareRecord;
 use tabmq_coordinator::transaction::schema::TxnRecord;
@@ -54,7 +54,7 @@ pub async fn recognize(
 fn topic_of(Record { key, value, .. }: &Record) -> Option<&'static str> {
     let value = value.as_ref();
     let Some(key) = key else {
-        return (MetadataRecord::decode(value?).ok()?.encode() == *value?).then_some(METADATA_TOPIC);
+        return (LogRecord::decode(value?).ok()?.encode() == *value?).then_some(METADATA_TOPIC);
     };
     let keys = [
         (GroupRecord::decode(key, value).map(|record| record.encode().0), OFFSETS_TOPIC),

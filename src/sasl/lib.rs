@@ -4,6 +4,8 @@ pub mod client;
 mod mechanism;
 pub mod scram;
 mod secret;
+pub mod server;
+pub mod users;
 
 pub use mechanism::{Mechanism, ScramMechanism};
 pub use secret::Secret;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { scratch } from '../package/node/folder-tools.mjs'
+import { scratch, valuesOf } from '../package/node/folder-tools.mjs'
 import { contentsOf, recordsOf } from '../support/contents.mjs'
 import { open, sendTo } from '../support/node.mjs'
 import { test } from '../support/tiers.mjs'
@@ -20,7 +20,7 @@ async function openWhole(t, path) {
     writeFileSync(join(dataDir, name), bytes, 'base64')
   }
   const cluster = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
-  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 2, 'the releases refuse it now')
+  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 3, 'the releases refuse it now')
   const damage = []
   cluster.on('event', (event) => ['logRecovered', 'logDamaged'].includes(event.type) && damage.push(event))
   const found = await contentsOf(cluster)
@@ -34,6 +34,17 @@ async function openWhole(t, path) {
 
 test('a data folder of version 1 with one broker opens whole, and takes records', async (t) => {
   await openWhole(t, 'formats/folder-1.json.gz')
+})
+
+test('a data folder of version 2 opens, and gets the version that allows credentials', async (t) => {
+  const dataDir = scratch(t)
+  const [file, options] = [join(dataDir, 'tabmq.json'), { dataDir, brokers: 1, config: {} }]
+  const stored = () => JSON.parse(readFileSync(file, 'utf8'))
+  const first = await open(t, options)
+  await sendTo(first.kafka().producer(), 'orders', 'one')
+  await first.close()
+  writeFileSync(file, JSON.stringify({ ...stored(), version: 2 }))
+  assert.deepEqual([await valuesOf(await open(t, options), 'orders'), stored().version], [[Buffer.from('one')], 3])
 })
 
 for (const release of ['3576a2af']) {

@@ -19,8 +19,12 @@ export type ToBroker =
   | { type: 'connectClient'; host: string; reached?: string | undefined }
   /** With a port that brings further connections: see node/ports/acceptors.js. */
   | { type: 'addAcceptor' }
-  /** The TCP port of each broker, and the host of those that advertise one, by id, for clients that came through TCP. */
-  | { type: 'advertise'; ports: [number, number][]; hosts?: [number, string][] }
+  /** The TCP port of each broker, and the host of those that advertise one, by id, on one listener (by default 0). */
+  | { type: 'advertise'; ports: [number, number][]; hosts?: [number, string][]; listener?: number }
+  /** The users of `listen`. The salts of their SCRAM credentials are derived from the random `saltKey`. */
+  | { type: 'setUsers'; users: [name: string, password: string][]; saltKey: Uint8Array }
+  /** With a port for the response: true once the broker knows of no stored credential. See cluster/credentials.js. */
+  | { type: 'resetCredentials' }
   /** Closes the connections of a tab or worker that has ended. */
   | { type: 'disconnectHost'; host: string }
   | { type: 'setLink'; broker: number; cut: boolean; delayMs: number; lossRatio: number }
@@ -38,6 +42,10 @@ export interface ToAcceptor {
   end: MessagePort
   host: string
   reached?: string
+  /** The number of the listener that the client came through; by default 0. */
+  listener?: number
+  /** True if the broker serves nothing before a SASL login. */
+  mustLogIn?: boolean
 }
 
 /** From a broker's worker to the owner's page. */

@@ -49,8 +49,13 @@ self.onmessage = async ({ data: message, ports }) => {
       acceptFrom(ports[0])
       break
     case 'advertise':
-      host.advertise(data.ports)
-      if (data.hosts?.length) host.advertiseHosts(data.hosts)
+      host.advertiseListener(data.listener ?? 0, data.ports, data.hosts ?? [])
+      break
+    case 'setUsers':
+      host.setUsers(data.users, data.saltKey)
+      break
+    case 'resetCredentials':
+      ports[0].postMessage(host.resetCredentials())
       break
     case 'disconnectHost':
       host.disconnectHost(data.host)
@@ -82,7 +87,8 @@ function acceptFrom(acceptor) {
   // This worker may run the broker again, with other acceptors.
   const own = host
   acceptor.onmessage = (/** @type {MessageEvent<import('./messages.js').ToAcceptor | null>} */ { data }) => {
-    if (data && host === own) host.connectClient(data.end, data.host, data.reached)
+    if (data && host === own)
+      host.acceptClient(data.end, data.host, data.reached, data.listener ?? 0, data.mustLogIn ?? false)
   }
 }
 

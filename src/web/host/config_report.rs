@@ -18,7 +18,7 @@ const ENTRIES_PER_MS: u64 = 50;
 pub(super) struct Names {
     /// Kafka's number for the type of a resource, and the name of a config.
     configs: Vec<(i8, String)>,
-    /// The type and name of an entity with a quota. Client ids are left out.
+    /// The type and name of each IP address with a quota.
     quotas: Vec<(String, Option<String>)>,
 }
 
@@ -49,7 +49,7 @@ impl ConfigReport {
         let entities = image.quotas().keys().flat_map(|entity| entity.parts());
         let names = Names {
             configs: configs.into_iter().map(|(kind, name)| (kind, name.clone())).collect(),
-            quotas: entities.filter(|(kind, _)| kind != "client-id").cloned().collect(),
+            quotas: entities.filter(|(kind, _)| kind == "ip").cloned().collect(),
         };
         (std::mem::replace(&mut last.names, names) != last.names).then(|| last.names.clone())
     }

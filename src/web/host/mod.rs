@@ -9,6 +9,7 @@ mod config_report;
 mod failures;
 mod faults;
 mod io;
+mod logins;
 mod page;
 mod sleep;
 mod store;
@@ -167,6 +168,19 @@ impl BrokerHost {
     /// reached this broker. The broker then also reports the bytes that it has read: see `clients`.
     #[wasm_bindgen(js_name = connectClient)]
     pub fn connect_client(&self, port: MessagePort, host: String, reached: Option<String>) {
+        self.accept_client(port, host, reached, 0, false);
+    }
+
+    /// As `connectClient`, for a client that came through the listener with this number.
+    #[wasm_bindgen(js_name = acceptClient)]
+    pub fn accept_client(
+        &self,
+        port: MessagePort,
+        host: String,
+        reached: Option<String>,
+        listener: u8,
+        must_log_in: bool,
+    ) {
         let this = self.inner.this.clone();
         let conn = self.inner.clients.open(port, host.clone(), reached.is_some(), move |number, data| {
             if let Some(inner) = this.upgrade() {
@@ -174,23 +188,31 @@ impl BrokerHost {
             }
         });
         self.inner.give(Input::Opened { conn, host });
-        if let Some(host) = reached {
-            self.inner.give(Input::Reached { conn, host });
+        if let Some(reached) = reached {
+            self.inner.broker.borrow_mut().set_listener(conn, listener, reached);
         }
+        if must_log_in {
+            self.inner.turn(|broker, now| broker.require_login(now, conn, logins::nonce()));
+        }
+    }
+
+    /// As `advertise` and `advertiseHosts`, which stand for listener 0.
+    #[wasm_bindgen(js_name = advertiseListener)]
+    pub fn advertise_listener(&self, listener: u8, ports: &JsValue, hosts: &JsValue) -> Result<(), JsValue> {
+        self.inner.broker.borrow_mut().advertise(listener, by_broker(ports)?, by_broker(hosts)?);
+        Ok(())
     }
 
     /// Sets the TCP port of each broker: a list of `[id, port]`.
     pub fn advertise(&self, ports: &JsValue) -> Result<(), JsValue> {
-        let ports: Vec<(i32, u16)> = FromJs::from_js(ports)?;
-        self.inner.give(Input::Ports(ports.into_iter().map(|(id, port)| (BrokerId(id), port)).collect()));
+        self.inner.give(Input::Ports(by_broker(ports)?));
         Ok(())
     }
 
     /// Sets the advertised host of each broker that has one: a list of `[id, host]`.
     #[wasm_bindgen(js_name = advertiseHosts)]
     pub fn advertise_hosts(&self, hosts: &JsValue) -> Result<(), JsValue> {
-        let hosts: Vec<(i32, String)> = FromJs::from_js(hosts)?;
-        self.inner.give(Input::Hosts(hosts.into_iter().map(|(id, host)| (BrokerId(id), host)).collect()));
+        self.inner.give(Input::Hosts(by_broker(hosts)?));
         Ok(())
     }
 
@@ -245,6 +267,12 @@ impl BrokerHost {
             }
         }
     }
+}
+
+/// Reads a list of `[id, value]`.
+fn by_broker<T: FromJs>(list: &JsValue) -> Result<Vec<(BrokerId, T)>, JsValue> {
+    let list: Vec<(i32, T)> = FromJs::from_js(list)?;
+    Ok(list.into_iter().map(|(id, value)| (BrokerId(id), value)).collect())
 }
 
 impl Inner {

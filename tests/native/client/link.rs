@@ -121,7 +121,8 @@ impl Link {
         match (request, &mut *response, self.release) {
             (_, Response::ApiVersions(body), Some(release)) => {
                 for api in &mut body.api_keys {
-                    api.max_version = api.max_version.min(release.newest(api.api_key.try_into().unwrap()));
+                    let newest = api.api_key.try_into().map_or(i16::MAX, |key| release.newest(key));
+                    api.max_version = api.max_version.min(newest);
                 }
                 body.api_keys.retain(|api| api.max_version >= 0);
                 body.finalized_features.retain(|_| release == Release::V4_1);

@@ -3,11 +3,23 @@ import assert from 'node:assert/strict'
 import { pbkdf2Sync } from 'node:crypto'
 import { once } from 'node:events'
 import { inspect } from 'node:util'
-import { TabmqOptionError } from '../../../dist/sdk/node.js'
-import { METADATA, Raw, VERSIONS, alter, authenticate, describe, handshake } from '../../clients/kafka/logins/raw.mjs'
+import { TabmqOptionError, salvage } from '../../../dist/sdk/node.js'
+import {
+  METADATA,
+  PRODUCE,
+  Raw,
+  VERSIONS,
+  alter,
+  authenticate,
+  createTopic,
+  describe,
+  handshake,
+  quota,
+} from '../../clients/kafka/logins/raw.mjs'
 import { certificate } from '../../support/certificates.mjs'
 import { defer, fetchRequest, kafkajs, open, sendTo, socketTo } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { contentsOf, scratch } from './folder-tools.mjs'
 
 const users = { app: 'app-secret' }
 const ONE = { brokers: 1, config: {} }
@@ -21,9 +33,16 @@ async function raw(t, address, frames = LOGIN) {
   return client
 }
 
-/** True if kafkajs gets in with SCRAM. @param {string} address @param {string} username @param {string} password */
-async function logsIn(address, username, password) {
-  const sasl = /** @type {const} */ ({ mechanism: 'scram-sha-256', username, password })
+/** @param {string} name @param {string} password */
+const upsertion = (name, password) => ({ name, salted: pbkdf2Sync(password, 'salt', 4096, 32, 'sha256') })
+
+/**
+ * True if kafkajs gets in.
+ * @param {string} address @param {string} username @param {string} password
+ * @param {'plain' | 'scram-sha-256' | 'scram-sha-512'} mechanism
+ */
+async function logsIn(address, username, password, mechanism = 'scram-sha-256') {
+  const sasl = /** @type {import('kafkajs').SASLOptions} */ ({ mechanism, username, password })
   const admin = kafkajs([address], { sasl, retry: { retries: 0 } }).admin()
   try {
     await admin.connect()
@@ -41,13 +60,99 @@ test('a change of users through one broker holds at all brokers, over a restart,
   const addresses = await cluster.listen({ users })
   const everywhere = (/** @type {string} */ name) =>
     Promise.all(addresses.map((at) => logsIn(at, name, `${name}-secret`)))
-  const upsertions = [{ name: 'ann', salted: pbkdf2Sync('ann-secret', 'salt', 4096, 32, 'sha256') }]
+  const upsertions = [upsertion('ann', 'ann-secret')]
   await (await raw(t, addresses[1])).ask(alter({ upsertions, deletions: [{ name: 'app' }] }))
   await cluster.kill(2)
   await cluster.start(2)
   assert.deepEqual([await everywhere('ann'), await everywhere('app')], [Array(3).fill(true), Array(3).fill(false)])
   await cluster.reset()
   assert.deepEqual([await everywhere('ann'), await everywhere('app')], [Array(3).fill(false), Array(3).fill(true)])
+})
+
+test('the response to a change of credentials waits for a broker that is behind', async (t) => {
+  const cluster = await open(t)
+  const addresses = await cluster.listen({ users })
+  const leader = Number(cluster.brokers().find(({ quorumRole }) => quorumRole === 'leader')?.id)
+  const behind = (leader % 3) + 1
+  const [admin, client] = [await raw(t, addresses[leader - 1]), await raw(t, addresses[behind - 1])]
+  cluster.setLink(leader, behind, { delayMs: 60 })
+  await admin.ask(alter({ upsertions: [upsertion('ann', 'ann-secret')] }))
+  assert.match(String(await client.ask(describe())), /ann/)
+})
+
+test('a data folder keeps changed credentials, which take precedence over new passwords in users', async (t) => {
+  const dataDir = scratch(t)
+  const config = { 'metadata.log.max.record.bytes.between.snapshots': 1 }
+  const first = await open(t, { dataDir, brokers: 1, config })
+  const events = []
+  first.on('event', (event) => events.push(event))
+  const [address] = await first.listen({ users: { ...users, kept: 'old-secret', gone: 'old-secret' } })
+  const upsertions = [upsertion('ann', 'ann-secret'), upsertion('app', 'altered-secret')]
+  await (await raw(t, address)).ask(alter({ upsertions, deletions: [{ name: 'gone' }] }))
+  assert.deepEqual(
+    [await logsIn(address, 'kept', 'old-secret'), await logsIn(address, 'kept', 'no-secret')],
+    [true, false],
+  )
+  await sendTo(first.kafka().producer(), 'orders', 'one')
+  await first.close()
+  assert.doesNotMatch(JSON.stringify(events), /-secret/)
+  const stored = Buffer.concat(contentsOf(dataDir).map(([, bytes]) => Buffer.from(bytes)))
+  for (const secret of ['-secret', 'kept', upsertions[0].salted]) assert.ok(!stored.includes(secret))
+  assert.equal((await salvage({ dataDir })).complete, true)
+
+  const second = await open(t, { dataDir, brokers: 1, config })
+  const [again] = await second.listen({ users: { app: 'new', kept: 'new', gone: 'new' } })
+  /** @type {[string, string, Parameters<typeof logsIn>[3], boolean][]} */
+  const logins = [
+    ['ann', 'ann-secret', 'scram-sha-256', true],
+    ['app', 'altered-secret', 'scram-sha-256', true],
+    ['app', 'new', 'scram-sha-256', false],
+    ['app', 'new', 'scram-sha-512', true],
+    ['app', 'new', 'plain', true],
+    ['gone', 'new', 'scram-sha-256', false],
+    ['kept', 'new', 'scram-sha-256', true],
+    ['kept', 'old-secret', 'scram-sha-256', false],
+  ]
+  const tried = logins.map(async ([name, password, how]) => [
+    name,
+    password,
+    how,
+    await logsIn(again, name, password, how),
+  ])
+  assert.deepEqual(await Promise.all(tried), logins)
+  await second.reset()
+  const afterReset = [logsIn(again, 'app', 'new'), logsIn(again, 'gone', 'new'), logsIn(again, 'ann', 'ann-secret')]
+  assert.deepEqual(await Promise.all(afterReset), [true, true, false])
+})
+
+test("a user's quotas throttle that user's connections at every broker, and no others", async (t) => {
+  const cluster = await open(t, { config: {} })
+  const protocols = /** @type {const} */ (['SASL_PLAINTEXT', 'PLAINTEXT'])
+  const { listeners } = await cluster.listen({
+    users: { ...users, free: 'free-secret' },
+    listeners: protocols.map((protocol) => ({ name: protocol, protocol })),
+  })
+  const admin = await raw(t, listeners.PLAINTEXT[0], [])
+  await admin.ask(quota('app', { producer_byte_rate: 10, controller_mutation_rate: 0.01 }))
+  // Its response comes when all brokers have replayed the log up to it.
+  await admin.ask(alter({ upsertions: [upsertion('ann', 'ann-secret')] }))
+  const clientOf = (/** @type {string} */ user, /** @type {number} */ at) =>
+    user === 'ANONYMOUS'
+      ? raw(t, listeners.PLAINTEXT[at], [])
+      : raw(t, listeners.SASL_PLAINTEXT[at], [handshake('PLAIN'), authenticate(`\0${user}\0${user}-secret`)])
+  /** Whether a Produce and a CreateTopics get a throttle time. @param {string} user @param {number} at */
+  async function throttled(user, at) {
+    const produced = await (await clientOf(user, at)).ask(PRODUCE)
+    const created = await (await clientOf(user, at)).ask(createTopic(`${user}-${at}`))
+    return [Number(produced?.readInt32BE(produced.length - 4)) > 0, Number(created?.readInt32BE(4)) > 0]
+  }
+  // Two of the brokers forward CreateTopics to the controller.
+  for (const at of [0, 1, 2])
+    for (const user of ['app', 'free', 'ANONYMOUS'])
+      assert.deepEqual(await throttled(user, at), Array(2).fill(user === 'app'), `${user} at broker ${at + 1}`)
+  await admin.ask(quota('ANONYMOUS', { producer_byte_rate: 10 }))
+  await admin.ask(alter({ deletions: [{ name: 'ann' }] }))
+  assert.deepEqual([(await throttled('ANONYMOUS', 0))[0], (await throttled('free', 0))[0]], [true, false])
 })
 
 test('responses keep the order of requests that come all at once, or byte by byte', async (t) => {

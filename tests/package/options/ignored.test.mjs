@@ -96,22 +96,20 @@ test('exactly the configs that the docs call ineffective get a warning, wherever
   }
 })
 
-test('quotas of users and of IP addresses get a warning', async (t) => {
+test('quotas of IP addresses get a warning, and those of users get none', async (t) => {
   const [cluster, warnings] = [await open(t, { brokers: 1, config: {} }), warningsOf(t)]
   const text = (words) => [0, words.length, ...Buffer.from(words)]
   const [one, thousand] = [[0, 0, 0, 1], new Uint8Array(Float64Array.of(1000).buffer).reverse()]
   const port = cluster.connect('broker-1', 9092)
-  for (const [type, name, quota, words] of [
-    ['user', 'ann', 'producer_byte_rate', 'named users'],
-    ['ip', '127.0.0.1', 'connection_creation_rate', 'IP addresses'],
+  for (const [type, name, quota] of [
+    ['user', 'ann', 'producer_byte_rate'],
+    ['ip', '127.0.0.1', 'connection_creation_rate'],
   ]) {
     // AlterClientQuotas 0, which the package's admin does not have.
     const entry = [...one, ...text(type), ...text(name), ...one, ...text(quota), ...thousand, 0]
     const request = [0, 49, 0, 0, ...one, ...text(''), ...one, ...entry, 0]
     port.postMessage(Uint8Array.of(0, 0, 0, request.length, ...request).buffer)
-    assert.equal(
-      await until('the warning', () => warnings.pop()),
-      `tabmq: these quotas have no effect here: those of ${words}`,
-    )
   }
+  await until('the warning', () => warnings.length > 0)
+  assert.deepEqual(warnings, ['tabmq: these quotas have no effect here: those of IP addresses'])
 })

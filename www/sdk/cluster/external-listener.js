@@ -3,6 +3,7 @@ import { KafkaJSNonRetriableError, because } from '../base/index.js'
 import { listen } from '../platform/index.js'
 import { attach } from './attach.js'
 import { HOST_PREFIX, PORT } from './connections.js'
+import { resetCredentials } from './credentials.js'
 
 /**
  * Loads tabmq/amqp. `tab`: the cluster, for `module.openQueues`.
@@ -10,7 +11,7 @@ import { HOST_PREFIX, PORT } from './connections.js'
  */
 
 /**
- * @typedef {{ addresses(): string[], settled(): Promise<void>, reset?(): Promise<void> }} OpenPorts
+ * @typedef {{ addresses(): string[], settled(): Promise<void> }} OpenPorts
  */
 
 export class ExternalListener {
@@ -41,9 +42,10 @@ export class ExternalListener {
     await (await this.#listening)?.settled()
   }
 
-  /** Gives the ports the users that `listen` has named. */
+  /** Leaves only the users that `listen` has named, with their passwords. */
   async reset() {
-    await (await this.#listening?.catch(() => null))?.reset?.()
+    const running = this.#feed.brokers().flatMap(({ id, state }) => (state === 'running' ? id : []))
+    await resetCredentials(this.#workers, running)
   }
 
   /** @param {unknown} options */
@@ -79,7 +81,8 @@ export class ExternalListener {
       watch: (listener) => this.#feed.watch(listener),
       accept: (id, from, reached) => this.#workers.connect(HOST_PREFIX + id, PORT, { from, reached }),
       addAcceptor: (id, port) => this.#workers.addAcceptor(id, port),
-      advertise: (ports, hosts, listener) => void (listener || this.#workers.advertise(ports, hosts)),
+      advertise: (ports, hosts, listener) => this.#workers.advertise(ports, hosts, listener),
+      setUsers: (users) => this.#workers.setUsers(users),
       config: this.#config,
       closed: this.#closed,
       loadQueues: this.#loadQueues,

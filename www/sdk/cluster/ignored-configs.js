@@ -39,12 +39,7 @@ export class IgnoredConfigs {
       'configs',
       configs.filter(isIgnored).map(([, name]) => name),
     )
-    // The brokers know every client as the user ANONYMOUS.
-    const unused = quotas.filter(([type, name]) => type === 'ip' || (name !== null && name !== 'ANONYMOUS'))
-    this.#warn(
-      'quotas',
-      unused.map(([type]) => (type === 'ip' ? 'those of IP addresses' : 'those of named users')),
-    )
+    if (quotas.some(([type]) => type === 'ip')) this.#warn('quotas', ['those of IP addresses'])
   }
 
   /** @param {string} kind @param {string[]} names */

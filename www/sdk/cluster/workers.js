@@ -55,7 +55,11 @@ export class Workers {
   /** @type {Map<number, number>} Each worker's wasm memory, in bytes. */
   #memory
   #connections = new Connections()
-  /** The brokers' addresses, if the cluster listens. @type {import('../messages.js').ToBroker | undefined} */ #advertised
+  /**
+   * @type {Map<number | 'users', import('../messages.js').ToBroker>} What a broker must know before it accepts TCP
+   *   clients: the users, and the addresses of each listener.
+   */
+  #forListeners = new Map()
   /** Acceptors that wait for their broker's start. @type {Map<number, MessagePort[]>} */ #acceptors = new Map()
   #url
   #module
@@ -207,7 +211,7 @@ export class Workers {
       const config = this.#configOf(id)
       worker.postMessage({ type: 'open', version: MESSAGES_VERSION, module: this.#module, config, pulse: this.#pulse })
     })
-    if (this.#advertised) worker.postMessage(this.#advertised)
+    for (const message of this.#forListeners.values()) worker.postMessage(message)
     for (const port of this.#acceptors.get(id)?.splice(0) ?? []) worker.postMessage({ type: 'addAcceptor' }, [port])
     for (const [other, peer] of this.#workers) {
       if (other === id) continue
@@ -316,10 +320,23 @@ export class Workers {
     )
   }
 
-  /** Tells all brokers the address of each broker. @type {import('../net/listeners.js').Door['advertise']} */
-  advertise(ports, hosts) {
-    this.#advertised = { type: 'advertise', ports, hosts }
-    for (const worker of this.#workers.values()) worker.postMessage(this.#advertised)
+  /**
+   * Tells all brokers the address of each broker on a listener.
+   * @param {[number, number][]} ports @param {[number, string][]} hosts
+   */
+  advertise(ports, hosts, listener = 0) {
+    this.#tellAll(listener, { type: 'advertise', ports, hosts, listener })
+  }
+
+  /** Tells all brokers who can log in with a password. @param {[name: string, password: string][]} users */
+  setUsers(users) {
+    this.#tellAll('users', { type: 'setUsers', users, saltKey: crypto.getRandomValues(new Uint8Array(32)) })
+  }
+
+  /** Also tells the brokers that start later. @param {number | 'users'} key @param {import('../messages.js').ToBroker} message */
+  #tellAll(key, message) {
+    this.#forListeners.set(key, message)
+    for (const worker of this.#workers.values()) worker.postMessage(message)
   }
 
   /** @type {import('../net/listeners.js').Door['addAcceptor']} */

@@ -448,8 +448,8 @@ export class ClusterTab {
         const [from, to] = link.split('>').map(Number)
         if (cut || delayMs || lossRatio) this.setLink(from, to)
       }
-      if (this.#faults) await this.#ownership.command('resetUsers')
       await reset.run()
+      await this.#ownership.command('resetUsers')
       await createStartTopics(this, this.#startTopics, { replace: true })
     })
   }

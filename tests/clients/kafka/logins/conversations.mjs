@@ -17,6 +17,9 @@ const WITH_USERS = {
   'no handshake': [authenticate(RIGHT)],
   'two handshakes': [PLAIN, PLAIN],
   'ApiVersions after the handshake': [PLAIN, VERSIONS],
+  'Metadata after the handshake': [PLAIN, request(3, 1, int(4, 1), sized(2, 'orders'))],
+  'credentials after the handshake': [PLAIN, alter({ upsertions: [{ name: 'mallory' }] })],
+  'a token of the future': [PLAIN, authenticate(RIGHT, 3)],
   'an unknown mechanism': [handshake('GSSAPI')],
   'a handshake of the future': [handshake('PLAIN', 2)],
   'a cut handshake': [request(17, 1, int(2, 50))],
@@ -40,6 +43,8 @@ const WITH_USERS = {
   'SCRAM with an unknown user': [SCRAM, authenticate(`n,,n=nobody,${NONCE}`)],
   'SCRAM with another identity': [SCRAM, authenticate(`n,a=bob,n=alice,${NONCE}`)],
   'SCRAM with a delegation token': [SCRAM, authenticate(`n,,n=alice,${NONCE},tokenauth=true`)],
+  'SCRAM with a wrong escape': [SCRAM, authenticate(`n,,n=al=ice,${NONCE}`)],
+  'SCRAM with channel binding': [SCRAM, authenticate(`y,,n=alice,${NONCE}`)],
   'SCRAM with a message of PLAIN': [SCRAM, authenticate(RIGHT)],
   'SCRAM with a wrong nonce': [SCRAM, authenticate(`n,,n=alice,${NONCE}`), authenticate(`c=biws,${NONCE},p=AAAA`)],
 }

@@ -27,6 +27,30 @@ export const request = (key, version, ...body) =>
 
 export const METADATA = request(3, 1, int(4, 0))
 export const VERSIONS = request(18, 0)
+/** Produce 3 of 1,000 bytes for a topic that does not exist. They count for a quota all the same. */
+export const PRODUCE = request(
+  0,
+  3,
+  int(2, -1),
+  int(2, 1),
+  int(4, 1000),
+  int(4, 1),
+  sized(2, 'none'),
+  int(4, 1),
+  int(4, 0),
+  sized(4, Buffer.alloc(1000)),
+)
+/** CreateTopics 2, with one replica. @param {string} name */
+export const createTopic = (name) =>
+  request(19, 2, int(4, 1), sized(2, name), int(4, 1), int(2, 1), int(4, 0), int(4, 0), int(4, 30_000), '\0')
+/** AlterClientQuotas 1. @param {string} user @param {Record<string, number>} values */
+export function quota(user, values) {
+  const ops = Object.entries(values).map(([key, value]) =>
+    joined(compact(key), Buffer.from(Float64Array.of(value).buffer).reverse(), '\0'),
+  )
+  const entity = structures([joined(compact('user'), compact(user))])
+  return request(49, 1, TAGS, structures([joined(entity, structures(ops))]), '\0', TAGS)
+}
 /** @param {string} mechanism */
 export const handshake = (mechanism, version = 1) => request(17, version, sized(2, mechanism))
 /** @param {string} token */

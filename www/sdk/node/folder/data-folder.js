@@ -11,7 +11,7 @@ import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
 import { syncFolder } from './sync.js'
 
 /** It guards all formats in the folder. */
-export const VERSION = 2
+export const VERSION = 3
 const FILE = 'tabmq.json'
 const NEXT_FILE = 'tabmq.json.next'
 const BROKER_NAME = /^broker-\d+$/
@@ -257,7 +257,7 @@ function readStored(path) {
   if (stored instanceof Error) throw refused(`has a ${FILE} that is damaged: ${stored.message}`)
   if (stored?.format === 'tabmq' && stored.version > VERSION)
     throw refused(`has version ${stored.version}, not ${VERSION}, and needs a newer version of tabmq`)
-  if (stored?.format !== 'tabmq' || ![1, VERSION].includes(stored.version) || !stored.catalog)
+  if (stored?.format !== 'tabmq' || ![1, 2, VERSION].includes(stored.version) || !stored.catalog)
     throw refused(`has a ${FILE} that is damaged, or not a cluster's`)
   // A changed digit in a setting could make retention delete records.
   if ('checksum' in stored && stored.checksum !== checksumOf(stored.catalog))

@@ -1,21 +1,24 @@
 // The users of the option `users` in the management API.
+import { createHash, timingSafeEqual } from 'node:crypto'
 
 /** @typedef {import('../../net/queue-tunnel.js').QueueServer['request']} Serve */
 
 const NOT_AUTHORIZED = { status: 401, body: JSON.stringify({ error: 'not_authorized', reason: 'Not_Authorized' }) }
 
+const digest = (/** @type {string} */ text) => createHash('sha256').update(text).digest()
+
 /**
  * Makes these users administrators, and refuses guest with the password guest. The queue server checks any other login.
- * @param {Serve} serve @param {import('./users.js').Users} users @returns {Serve}
+ * @param {Serve} serve @param {Map<string, string>} passwords @returns {Serve}
  */
 export const withUsers =
-  (serve, users) =>
+  (serve, passwords) =>
   async ({ login, ...request }) => {
     if (!login) return NOT_AUTHORIZED
-    const isRight = users.check(login.user, login.password)
-    if (isRight === false) return NOT_AUTHORIZED
-    if (isRight === undefined)
+    const password = passwords.get(login.user)
+    if (password === undefined)
       return login.user === 'guest' && login.password === 'guest' ? NOT_AUTHORIZED : serve({ ...request, login })
+    if (!timingSafeEqual(digest(password), digest(login.password))) return NOT_AUTHORIZED
     // The server takes a request without a login for one of its own program, which has all rights and no name.
     const answer = await serve(request)
     if (answer.status !== 200 || !/^\/api\/whoami\/?(\?|$)/.test(request.path)) return answer

@@ -1,8 +1,6 @@
-// The certificate and the users of one cluster's ports.
-import { Admission } from './admission.js'
+// The certificate and the users of one cluster's ports. The brokers check the logins of Kafka clients themselves.
 import { withUsers } from './management.js'
 import { httpServer, socketServer } from './servers.js'
-import { Users } from './users.js'
 
 /** The scheme of a URL with TLS, by that without. */
 const TLS_SCHEMES = { amqp: 'amqps', stomp: 'stomp+ssl', ws: 'wss', tcp: 'ssl', http: 'https' }
@@ -12,17 +10,11 @@ const TLS_SCHEMES = { amqp: 'amqps', stomp: 'stomp+ssl', ws: 'wss', tcp: 'ssl', 
 export class Security {
   #tls
   #passwords
-  #users
 
   /** @param {import('./options.js').SecurityOptions} [options] */
   constructor({ tls, users } = {}) {
     this.#tls = tls
     this.#passwords = users
-    this.#users = new Users(users ?? [])
-  }
-
-  get hasUsers() {
-    return this.#passwords !== undefined
   }
 
   /** @param {Parameters<typeof socketServer>[1]} options @param {Parameters<typeof socketServer>[2]} accept */
@@ -40,11 +32,6 @@ export class Security {
     return this.#tls ? TLS_SCHEMES[/** @type {keyof typeof TLS_SCHEMES} */ (plain)] : plain
   }
 
-  /** What the socket of a Kafka client is spliced to. @param {PortLike} broker @returns {PortLike} */
-  admit(broker) {
-    return new Admission(broker, this.#users, this.hasUsers)
-  }
-
   /** Tells the queue server who may log in on a new connection. @template {PortLike} T @param {T} port */
   announceUsers(port) {
     if (this.#passwords) port.postMessage(this.#passwords)
@@ -53,11 +40,6 @@ export class Security {
 
   /** @param {import('./management.js').Serve} serve serves a request of the management API */
   guardApi(serve) {
-    return this.hasUsers ? withUsers(serve, this.#users) : serve
-  }
-
-  /** Returns to the users of the start. */
-  reset() {
-    this.#users.reset()
+    return this.#passwords ? withUsers(serve, new Map(this.#passwords)) : serve
   }
 }

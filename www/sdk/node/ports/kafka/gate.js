@@ -113,6 +113,6 @@ export class Gate {
     }
     this.#sockets.add(socket)
     socket.on('close', () => this.#sockets.delete(socket))
-    splice(socket, this.#security.admit(broker), { reports: true, accepts: this.#accepts?.() })
+    splice(socket, broker, { reports: true, accepts: this.#accepts?.() })
   }
 }

@@ -11,13 +11,9 @@ import { Security } from '../../security/index.js'
  * @typedef {{ host: string, hasTls: boolean, mustLogIn: boolean, alsoIpv6: boolean, configuredHosts: string[] }} Served
  */
 
-/** @type {{ listeners: Served[], secured: import('../../security/options.js').SecurityOptions }} */
-const { listeners, secured } = workerData
-const names = secured.tls && new CertificateNames(secured.tls.cert)
-const securities = listeners.map(
-  ({ hasTls, mustLogIn }) =>
-    new Security({ tls: hasTls ? secured.tls : undefined, users: mustLogIn ? secured.users : undefined }),
-)
+/** @type {{ listeners: Served[], tls: import('../../security/options.js').SecurityOptions['tls'] }} */
+const { listeners, tls } = workerData
+const names = tls && new CertificateNames(tls.cert)
 /** By listener and broker. @type {Map<number, Gate>[]} */ const gates = listeners.map(() => new Map())
 /** By broker. @type {Map<number, MessagePort | null>} */ const acceptors = new Map()
 
@@ -33,7 +29,7 @@ function newGate(listener, id) {
     acceptor.postMessage({ end, host: client, reached, listener, mustLogIn }, [end])
     return port1
   }
-  return new Gate(host, connect, { security: securities[listener], alsoIpv6 })
+  return new Gate(host, connect, { security: new Security(hasTls ? { tls } : {}), alsoIpv6 })
 }
 
 const calls = {
@@ -58,7 +54,6 @@ const calls = {
     acceptors.get(id)?.close()
     acceptors.set(id, acceptor)
   },
-  reset: () => securities.forEach((security) => security.reset()),
 }
 serveCalls(calls)
 

@@ -8,10 +8,10 @@ export class Gates {
 
   /**
    * @param {import('./gates-worker.js').Served[]} listeners
-   * @param {import('../../security/options.js').SecurityOptions} secured
+   * @param {import('../../security/options.js').SecurityOptions['tls']} tls
    */
-  constructor(listeners, secured) {
-    this.#thread = new PortsThread('tabmq ports', { listeners, secured })
+  constructor(listeners, tls) {
+    this.#thread = new PortsThread('tabmq ports', { listeners, tls })
   }
 
   /**
@@ -45,10 +45,6 @@ export class Gates {
     /** @type {Promise<void> | undefined} */ let last
     this.#unfollow = followAcceptors(door, (id, acceptor) => (last = this.#thread.call('useAcceptor', id, acceptor)))
     await last
-  }
-
-  reset() {
-    return this.#thread.call('reset')
   }
 
   end() {

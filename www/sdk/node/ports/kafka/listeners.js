@@ -30,7 +30,6 @@ export class Listeners {
    * @param {import('../../../net/listeners.js').Door} door @param {Listener[]} listeners @param {Setting} setting
    */
   constructor(door, listeners, setting) {
-    const { users, tls } = setting
     this.#door = door
     this.#setting = setting
     const served = listeners.map((listener) => ({
@@ -40,7 +39,7 @@ export class Listeners {
       alsoIpv6: this.#mayNameLocalhost(listener),
       configuredHosts: setting.ids.flatMap((id) => listener.configuredOf?.(id)?.host?.toLowerCase() ?? []),
     }))
-    this.#gates = new Gates(served, { users, tls })
+    this.#gates = new Gates(served, setting.tls)
     const isTaken = (/** @type {number} */ port) => this.#all.some(({ ports }) => ports.has(port))
     this.#all = listeners.map((listener, number) => ({
       listener,
@@ -52,6 +51,7 @@ export class Listeners {
   async open() {
     // In their order, because a listener that can move gives way to those before it.
     for (const { ports } of this.#all) await ports.open()
+    if (this.#setting.users) this.#door.setUsers(this.#setting.users)
     await this.#gates.serve(this.#door)
   }
 
@@ -77,11 +77,6 @@ export class Listeners {
   /** Resolves when the ports of all running brokers are open. Rejects if one can't be opened. */
   async settled() {
     await Promise.all(this.#all.map(({ ports }) => ports.settled()))
-  }
-
-  /** Undoes what clients have changed at the ports, for `cluster.reset`. */
-  reset() {
-    return this.#gates.reset()
   }
 
   /** Where the open listeners differ from what their users may expect. */

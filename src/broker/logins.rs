@@ -1,0 +1,232 @@
+//! Connections that must log in. Until a login has succeeded, its client's bytes go to `tabmq_sasl::server::Login` and
+//! never reach `Connections`.
+//!
+//! Deriving the SCRAM keys of a configured user takes milliseconds. The broker derives one in each `Input::Tick`, so that
+//! heartbeats get through while many clients log in.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+
+use tabmq_base::sorted::{SortedMap, sort_short};
+use tabmq_base::time::{Duration, Instant, Timers, earliest};
+use tabmq_effects::Reply;
+use tabmq_protocol::ErrorCode;
+use tabmq_sasl::server::{Context, Login, LoginBody, LoginRequest, Need, Nonce, Step};
+use tabmq_sasl::users::ConfiguredUsers;
+
+use super::connections::{Conn, Place};
+use super::{Broker, api_versions};
+
+/// The time from a connection's start to the end of its login.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// Kafka's default of `connection.failed.authentication.delay.ms`.
+const REFUSAL_DELAY: Duration = Duration::from_millis(100);
+/// The unused bytes of all logins. Above this, the connections with the most are closed.
+const HELD_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+#[derive(Clone, Default)]
+pub(super) struct Logins {
+    pub users: ConfiguredUsers,
+    pending: SortedMap<Conn, Pending>,
+    /// When to close each pending connection. One that waits for keys has no deadline, because its client is not late.
+    deadlines: Timers<Conn>,
+    waiting_for_keys: VecDeque<Conn>,
+    waiting_for_metadata: Vec<Conn>,
+    /// Bytes received since `limit_login_bytes` last added them up.
+    unchecked_bytes: usize,
+}
+
+#[derive(Clone)]
+struct Pending {
+    login: Login,
+    state: State,
+}
+
+#[derive(Clone)]
+enum State {
+    Waits(Need),
+    /// The client must take its responses first.
+    Blocked,
+    /// The last frame is sent at the deadline.
+    Refused {
+        frame: Option<Bytes>,
+        reason: &'static str,
+    },
+}
+
+impl Logins {
+    pub fn is_pending(&self, conn: Conn) -> bool {
+        self.pending.contains_key(&conn)
+    }
+
+    /// True if more bytes of this client would only be held.
+    pub fn is_behind(&self, conn: Conn) -> bool {
+        self.pending.get(&conn).is_some_and(|pending| !matches!(pending.state, State::Waits(Need::Bytes)))
+    }
+
+    pub fn closed(&mut self, conn: Conn) {
+        self.pending.remove(&conn);
+        self.deadlines.cancel(&conn);
+    }
+
+    /// The time of a pause does not count against the clients.
+    pub fn time_jumped(&mut self, late: Duration) {
+        self.deadlines.postpone(late);
+    }
+
+    pub fn next_deadline(&self) -> Option<Instant> {
+        earliest(self.deadlines.next(), self.waiting_for_keys.front().map(|_| Instant(0)))
+    }
+}
+
+impl Broker {
+    /// Sets the users that have passwords. All brokers of a cluster must get the same ones.
+    pub fn set_users(&mut self, users: ConfiguredUsers) {
+        self.logins.users = users;
+    }
+
+    /// Serves nothing on a client's connection until it has logged in. Call it right after `Input::Opened`.
+    pub fn require_login(&mut self, now: Instant, conn: Conn, nonce: Nonce) {
+        if self.connections.is_open(conn) {
+            self.logins
+                .pending
+                .insert(conn, Pending { login: Login::new(nonce), state: State::Waits(Need::Bytes) });
+            self.logins.deadlines.set(conn, now + LOGIN_TIMEOUT);
+        }
+    }
+
+    /// Takes bytes of a connection whose login is pending.
+    pub(super) fn login_received(&mut self, now: Instant, conn: Conn, bytes: &[u8]) {
+        let Some(pending) = self.logins.pending.get_mut(&conn) else { return };
+        pending.login.receive(bytes);
+        self.logins.unchecked_bytes += bytes.len();
+        self.resume_login(now, conn);
+        if self.logins.unchecked_bytes >= HELD_BYTES_MAX / 4 {
+            self.limit_login_bytes();
+        }
+    }
+
+    /// Goes on with a login that has waited for its client.
+    pub(super) fn resume_login(&mut self, now: Instant, conn: Conn) {
+        if let Some(Pending { state: State::Waits(Need::Bytes) | State::Blocked, .. }) =
+            self.logins.pending.get(&conn)
+        {
+            self.advance_login(now, conn);
+        }
+    }
+
+    /// Goes on with the logins that wait for keys, up to the first whose keys have to be derived.
+    pub(super) fn derive_next_keys(&mut self, now: Instant) {
+        while let Some(conn) = self.logins.waiting_for_keys.pop_front() {
+            if let Some(Pending { state: State::Waits(Need::Keys(user, mechanism)), .. }) =
+                self.logins.pending.get(&conn)
+            {
+                let took_time = self.logins.users.derive_keys(user, *mechanism);
+                self.advance_login(now, conn);
+                if took_time {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Goes on with the logins that have waited for metadata, and closes the connections whose time is over.
+    pub(super) fn tick_logins(&mut self, now: Instant) {
+        if self.has_current_metadata() {
+            for conn in std::mem::take(&mut self.logins.waiting_for_metadata) {
+                self.advance_login(now, conn);
+            }
+        }
+        while let Some(conn) = self.logins.deadlines.pop_due(now) {
+            let reason = match self.logins.pending.remove(&conn).map(|pending| pending.state) {
+                Some(State::Refused { frame, reason }) => {
+                    frame.into_iter().for_each(|frame| self.connections.send_frame(conn, frame));
+                    reason
+                }
+                Some(State::Waits(Need::Changes)) => {
+                    "the broker has no current metadata to check a SCRAM login"
+                }
+                _ => "the client did not log in within 10 s",
+            };
+            self.connections.refuse(conn, reason.to_owned());
+        }
+    }
+
+    /// Serves a request of `tabmq_sasl::server::APIS` on a connection that needs no login, or has one.
+    pub(super) fn serve_login_api(&mut self, now: Instant, place: Place, frame: Bytes) {
+        let Some(request) = LoginRequest::decode(frame.clone()) else {
+            return self.connections.reply(place, Reply::Close(ErrorCode::InvalidRequest));
+        };
+        if let LoginBody::AlterCredentials(_) = request.body {
+            return self.forward_credentials(now, place, &request, frame);
+        }
+        let message = "SaslAuthenticate request received after successful authentication";
+        self.connections.reply_frame(place, request.refuse(ErrorCode::IllegalSaslState, message));
+    }
+
+    /// False after a start or a pause, when the image may still have a credential that was changed since.
+    pub(super) fn has_current_metadata(&self) -> bool {
+        self.caught_up && !self.replicas.is_suspended()
+    }
+
+    fn advance_login(&mut self, now: Instant, conn: Conn) {
+        let changes = self.has_current_metadata().then(|| self.image.credentials());
+        let Some(pending) = self.logins.pending.get_mut(&conn) else { return };
+        let context = Context {
+            users: &self.logins.users,
+            changes,
+            api_versions: &|request, version| {
+                api_versions::answer(request, version, &self.config, &self.image, self.replayed)
+            },
+        };
+        pending.state = loop {
+            match pending.login.next(&context) {
+                Step::Send(frame) => {
+                    self.connections.send_frame(conn, frame);
+                    if self.connections.has_full_send_buffer(conn) {
+                        break State::Blocked;
+                    }
+                }
+                Step::Wait(need) => {
+                    match need {
+                        Need::Bytes => {}
+                        Need::Changes => self.logins.waiting_for_metadata.push(conn),
+                        Need::Keys(..) => {
+                            self.logins.deadlines.cancel(&conn);
+                            self.logins.waiting_for_keys.push_back(conn);
+                        }
+                    }
+                    break State::Waits(need);
+                }
+                Step::Refused { frame, reason } => {
+                    self.logins.deadlines.set(conn, now + REFUSAL_DELAY);
+                    break State::Refused { frame, reason };
+                }
+                Step::Accepted { frame, user, unread } => {
+                    self.logins.closed(conn);
+                    self.connections.send_frame(conn, frame);
+                    self.connections.logged_in(conn, user);
+                    return self.connections.received(conn, unread);
+                }
+            }
+        };
+    }
+
+    fn limit_login_bytes(&mut self) {
+        let logins = &mut self.logins;
+        logins.unchecked_bytes = 0;
+        logins.waiting_for_metadata.retain(|conn| logins.pending.contains_key(conn));
+        let mut held: Vec<_> =
+            logins.pending.iter().map(|(conn, pending)| (pending.login.held_bytes(), *conn)).collect();
+        let mut total: usize = held.iter().map(|(bytes, _)| bytes).sum();
+        sort_short(&mut held, |a, b| a < b);
+        while let Some((bytes, conn)) = held.pop().filter(|_| total > HELD_BYTES_MAX) {
+            total -= bytes;
+            logins.closed(conn);
+            let reason =
+                format!("clients that have not logged in are above the limit of {HELD_BYTES_MAX} bytes");
+            self.connections.refuse(conn, reason);
+        }
+    }
+}

@@ -1,0 +1,215 @@
+//! Logins and users' quotas at a single broker, whose storage completes every write at once.
+
+use tabmq_base::config::Profile;
+use tabmq_log::io::Recovered;
+use tabmq_protocol::login::{self, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest};
+use tabmq_protocol::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
+use tabmq_protocol::messages::create_topics_request::CreatableTopic;
+use tabmq_protocol::messages::{AlterClientQuotasRequest, ApiVersionsRequest, CreateTopicsRequest};
+use tabmq_protocol::{Request, encode_request};
+use tabmq_sasl::Secret;
+use tabmq_sasl::users::ConfiguredUsers;
+
+use super::*;
+
+struct Bench {
+    broker: Broker,
+    now: Instant,
+    wake_at: Option<Instant>,
+    sent: SortedMap<u64, Vec<Bytes>>,
+    closed: Vec<u64>,
+    events: Vec<ClusterEvent>,
+}
+
+impl Bench {
+    /// The users `u0` to `u999` have the password `hush`.
+    fn running() -> Self {
+        let (id, now) = (BrokerId(1), Instant(1_800_000_000_000));
+        let mut broker =
+            Broker::new(BrokerConfig::new(Profile::Lab, id, vec![id]), Recovered::default(), 1, now);
+        let users = (0..1000).map(|number| (format!("u{number}"), Secret::new("hush")));
+        broker.set_users(ConfiguredUsers::new(users, Secret::new("key")));
+        let mut bench =
+            Self { broker, now, wake_at: None, sent: SortedMap::new(), closed: vec![], events: vec![] };
+        bench.give(Input::Tick);
+        bench.run_for(3000);
+        assert!(bench.broker.is_running());
+        bench
+    }
+
+    fn give(&mut self, input: Input) {
+        self.broker.handle(self.now, input);
+        loop {
+            match self.broker.poll_output() {
+                Output::Send { to: Conn::Client(to), bytes } => self.sent.entry(to).or_default().push(bytes),
+                Output::Close(Conn::Client(conn)) => self.closed.push(conn),
+                Output::Submit { io, .. } => {
+                    self.broker.handle(self.now, Input::Completed { io, result: IoResult::Done })
+                }
+                Output::Event(event) => self.events.push(event),
+                Output::Wait(at) => return self.wake_at = at,
+                other => panic!("a single broker has no peer: {other:?}"),
+            }
+        }
+    }
+
+    fn run_for(&mut self, ms: u64) {
+        let until = self.now + Duration::from_millis(ms);
+        while let Some(at) = self.wake_at.filter(|at| *at <= until) {
+            self.now = self.now.max(at);
+            self.give(Input::Tick);
+        }
+        self.now = until;
+    }
+
+    fn open(&mut self, number: u64) {
+        let conn = Conn::Client(number);
+        self.broker.handle(self.now, Input::Opened { conn, host: String::new() });
+        self.broker.require_login(self.now, conn, [0; 18]);
+        self.give(Input::Taken { by: conn, bytes: 0 });
+    }
+
+    fn send(&mut self, number: u64, frames: &[Bytes]) {
+        self.give(Input::Frame { from: Conn::Client(number), bytes: frames.concat().into() });
+    }
+
+    fn responses(&self, number: u64) -> usize {
+        self.sent.get(&number).map_or(0, Vec::len)
+    }
+
+    /// Sets `producer_byte_rate` for a user and a client id. An empty name is the default.
+    fn set_quota(&mut self, user: Option<&'static str>, client_id: Option<&'static str>, value: f64) {
+        let part = |(kind, name): (&'static str, Option<&'static str>)| {
+            let entity_name = Some(name?).filter(|name| !name.is_empty()).map(StrBytes::from);
+            Some(EntityData { entity_type: kind.into(), entity_name })
+        };
+        let entity = [("user", user), ("client-id", client_id)].into_iter().filter_map(part).collect();
+        let ops = vec![OpData { key: "producer_byte_rate".into(), value, remove: false }];
+        self.send(
+            0,
+            &[frame(AlterClientQuotasRequest::default().with_entries(vec![EntryData { entity, ops }]))],
+        );
+    }
+}
+
+fn frame(request: impl Into<Request>) -> Bytes {
+    let request = request.into();
+    encode_request(newest_version(request.key()), 1, Some("c"), request).unwrap()
+}
+
+fn handshake(mechanism: &'static str) -> Bytes {
+    login::encode_request(1, 1, None, SaslHandshakeRequest { mechanism: mechanism.into() }).unwrap()
+}
+
+fn token(text: &str) -> Bytes {
+    login::encode_request(1, 1, None, SaslAuthenticateRequest { auth_bytes: text.to_owned().into() }).unwrap()
+}
+
+fn create(name: &'static str) -> Bytes {
+    let topic = CreatableTopic::default().with_name(StrBytes::from(name).into());
+    frame(
+        CreateTopicsRequest::default()
+            .with_topics(vec![topic.with_num_partitions(1).with_replication_factor(1)]),
+    )
+}
+
+#[test]
+fn a_pipelined_request_is_served_only_after_a_successful_login() {
+    let mut bench = Bench::running();
+    (1..=4).for_each(|number| bench.open(number));
+    bench.send(1, &[create("none"), handshake("PLAIN"), token("\0u1\0hush")]);
+    bench.send(2, &[handshake("PLAIN"), create("early"), token("\0u1\0hush")]);
+    bench.send(3, &[handshake("PLAIN"), token("\0u1\0hush!"), token("\0u1\0hush"), create("wrong")]);
+    bench.send(4, &[handshake("PLAIN"), token("\0u1\0hush"), create("right")]);
+    bench.send(3, &[create("later")]);
+    assert_eq!(bench.responses(3), 1, "a refusal is delayed");
+    bench.run_for(100);
+    let topics: Vec<_> = bench.broker.image().topics().map(|(_, topic)| topic.name.as_str()).collect();
+    assert_eq!((topics, &bench.closed), (vec!["right"], &vec![1, 2, 3]));
+    assert_eq!([1, 2, 3, 4].map(|number| bench.responses(number)), [0, 2, 2, 3]);
+    assert!(!format!("{:?}", bench.events).contains("hush"));
+}
+
+#[test]
+fn the_time_for_a_login_runs_while_the_broker_sleeps_but_not_while_it_is_paused() {
+    let mut bench = Bench::running();
+    bench.broker.set_asleep(bench.now, true);
+    bench.open(1);
+    bench.run_for(9_999);
+    assert!(bench.broker.is_asleep() && bench.closed.is_empty());
+    bench.run_for(1);
+    assert_eq!(bench.closed, [1]);
+
+    bench.open(2);
+    bench.now = bench.now + Duration::from_secs(60);
+    bench.run_for(1000);
+    bench.send(2, &[handshake("PLAIN"), token("\0u1\0hush")]);
+    bench.run_for(20_000);
+    assert_eq!((bench.responses(2), bench.closed), (2, vec![1]));
+}
+
+#[test]
+fn each_tick_derives_the_keys_of_one_user_and_other_turns_derive_none() {
+    let mut bench = Bench::running();
+    for (number, user) in [(1, 1), (2, 1), (3, 2), (4, 3)] {
+        bench.open(number);
+        bench.send(number, &[handshake("SCRAM-SHA-256"), token(&format!("n,,n=u{user},r=x"))]);
+        let challenge = bench.sent.get(&number).unwrap()[1].slice(4..);
+        let (_, challenge) = login::decode_response::<SaslAuthenticateResponse>(1, challenge).unwrap();
+        let nonce = str::from_utf8(&challenge.auth_bytes).unwrap().split(',').next().unwrap().to_owned();
+        bench.send(number, &[token(&format!("c=biws,{nonce},p=AAAA"))]);
+    }
+    let mut closed = Vec::new();
+    for _ in 0..4 {
+        assert_eq!(bench.wake_at <= Some(bench.now), closed.len() < 3, "the broker wants a tick at once");
+        bench.give(Input::Tick);
+        // The proofs are wrong, so each login that has got its keys ends after the delay.
+        bench.now = bench.now + Duration::from_millis(100);
+        bench.give(Input::StorageFull(false));
+        closed.push(bench.closed.len());
+    }
+    assert_eq!(closed, [1, 3, 4, 4]);
+}
+
+#[test]
+fn clients_without_a_login_cost_bounded_memory() {
+    let mut bench = Bench::running();
+    bench.open(0);
+    let of_the_future = Bytes::from_static(&[0, 0, 0, 10, 0, 18, 0, 99, 0, 0, 0, 1, 255, 255]);
+    bench.send(0, &vec![of_the_future; 6000]);
+    assert!(bench.responses(0) < 6000 && bench.broker.is_behind(Conn::Client(0)));
+    bench.give(Input::Taken { by: Conn::Client(0), bytes: SEND_BUFFER_BYTES });
+    assert_eq!(bench.responses(0), 6000);
+
+    let unfinished = Bytes::from([&[0, 8, 0, 0][..], &vec![0; 500_000]].concat());
+    for number in 1..=100 {
+        bench.open(number);
+        bench.send(number, std::slice::from_ref(&unfinished));
+    }
+    assert!(bench.closed.len() > 10 && !bench.closed.contains(&0), "{:?}", bench.closed);
+    bench.send(0, &[frame(ApiVersionsRequest::default())]);
+    assert_eq!(bench.responses(0), 6001);
+}
+
+#[test]
+fn the_most_specific_quota_applies_in_kafkas_order() {
+    let mut bench = Bench::running();
+    bench.open(0);
+    bench.send(0, &[handshake("PLAIN"), token("\0u1\0hush")]);
+    let (user, client, default) = (Some("u1"), Some("c"), Some(""));
+    let rising = [
+        (None, default),
+        (None, client),
+        (default, None),
+        (default, default),
+        (default, client),
+        (user, None),
+        (user, default),
+        (user, client),
+    ];
+    for (value, (user, client_id)) in (1..).map(f64::from).zip(rising) {
+        bench.set_quota(user, client_id, value);
+        let limit_of = |user| bench.broker.image().quota_of_user(user, "c", "producer_byte_rate").unwrap().1;
+        assert_eq!((limit_of("u1"), limit_of("u2")), (value, value.min(5.0)));
+    }
+}
