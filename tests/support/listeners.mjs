@@ -10,14 +10,19 @@ export function placeOf(address) {
 }
 
 /**
- * The addresses in a broker's Metadata 0, by id. The test connects to none of them.
+ * The addresses in a broker's Metadata 0, by id; null if it closes the connection. The test connects to none of them.
  * @param {string | import('node:net').Socket} broker its address, or a connection to it
  */
 export async function toldAt(broker) {
   const socket = typeof broker === 'string' ? connect(placeOf(broker)) : broker
   socket.write(Buffer.from('0000000e' + '0003' + '0000' + '00000001' + '0000' + '00000000', 'hex'))
-  const [bytes] = await once(socket, 'data')
+  /** @type {Buffer | null} */
+  const bytes = await new Promise((resolve, reject) => {
+    socket.on('data', resolve).on('close', () => resolve(null))
+    socket.on('error', (error) => (Object(error).code === 'ECONNRESET' ? resolve(null) : reject(error)))
+  })
   socket.destroy()
+  if (!bytes) return null
   const told = []
   for (let left = bytes.readInt32BE(8), at = 12; left > 0; left--) {
     const end = at + 6 + bytes.readInt16BE(at + 4)

@@ -67,7 +67,11 @@ test('one address gives the brokers consecutive ports, and a host alone keeps th
 
 test("an advertised address that is not the broker's own is taken for that of a proxy", async (t) => {
   const warnings = warningsOf(t)
-  const cluster = await open(t, { brokers: 2, config: { 'advertised.listeners': 'PLAINTEXT://proxy:19092' } })
+  const cluster = await open(t, {
+    brokers: 2,
+    profile: 'kafka',
+    config: { 'advertised.listeners': 'PLAINTEXT://proxy:19092' },
+  })
   const own = await cluster.listen()
   assert.deepEqual(await toldAt(own[0]), ['proxy:19092', 'proxy:19093'])
   assert.match(warnings(), /advertised.listeners sends clients to proxy:19092. If that does not lead here/)

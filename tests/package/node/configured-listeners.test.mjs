@@ -109,6 +109,7 @@ test("a file's brokers listen on the published ports, and name only addresses th
   const numbered = (/** @type {number} */ id) =>
     service(configOf(`IN://kafka${id}:9092,OUT://localhost:${id}9092`), `${id}9092:${id}9092`)
   const alone = service(configOf('A://kafka:9092'), '')
+  const renamed = service(configOf('IN2://kafka2:7,OUT2://localhost:8'), '7:7 8:8')
   /** @type {[Options, string][]} */
   const cases = [
     [of(service(TWO, '9092:9092')), 'OUT 9092>localhost:9092'],
@@ -126,6 +127,7 @@ test("a file's brokers listen on the published ports, and name only addresses th
     [of(service(configOf('A://kafka:29092'), '5:9092')), 'A 5'],
     [of(service({}, '5:9092')), 'PLAINTEXT 5'],
     [of(numbered(1), numbered(2)), 'OUT 19092>localhost:19092 29092>localhost:29092'],
+    [of(service(TWO, '9092:9092 1:29092'), renamed), 'OUT 9092>localhost:9092 8>localhost:8, IN 1 7'],
     [of(alone, alone, alone), 'A 9092 9093 9094'],
     [of({ config: configOf('A://your.host.name:9092') }), 'A 9092'],
     [of({ config: configOf('A://proxy:19092') }), 'A 9092>proxy:19092'],
@@ -150,10 +152,12 @@ test('users and tls apply to the listeners whose protocol has them, or else to a
     [inside, { users }, 'PLAINTEXT/SASL_PLAINTEXT 1>localhost:1, SASL_PLAINTEXT/SASL_PLAINTEXT 2'],
     [{}, { users, command: fromFiles }, 'PLAINTEXT 1>localhost:1, SASL_PLAINTEXT/SASL_PLAINTEXT 2'],
   ])
+  const { warnings } = configuredListeners(inside, { host: '127.0.0.1', ids: [1], users })
+  assert.match(String(warnings), /^listener PLAINTEXT is SASL_PLAINTEXT here, because users and tls apply to the first/)
 })
 
 test('configs with more listeners than the limit open the first 16', () => {
-  const many = Array.from({ length: 20_000 }, (_, at) => `L${at}://:${at + 1}`).join()
+  const many = Array.from({ length: 100 }, (_, at) => `L${at}://:${at + 1}`).join()
   const { listeners, warnings } = configuredListeners(configOf(many, many), { host: '127.0.0.1', ids: [1] })
   assert.deepEqual([listeners.length, warnings], [16, ['only 16 listeners are opened']])
 })

@@ -2,7 +2,8 @@
 import { PORT_MAX, addressOf, consecutivePorts } from '../../../base/index.js'
 import { isLoopback } from '../hosts.js'
 import { advertising } from './advertised.js'
-import { advertisedBy, isForThisMachine, localPort, publishedPort } from './configured-address.js'
+import { advertisedBy, localPort } from './configured-address.js'
+import { firstOf } from './first-listener.js'
 import { itemsOf, listenersIn } from './listener-configs.js'
 import { LISTENERS_MAX } from './listener-option.js'
 import { hasLogin, hasTls, protocolWith } from './protocols.js'
@@ -21,8 +22,6 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
  */
 
 const KAFKA_PORT = 9092
-/** The names that compose files give to the listener for clients outside their network. */
-const FOR_OUTSIDE = /HOST|EXTERNAL|OUTSIDE|PUBLIC/
 
 /**
  * The options `port` and `advertise` apply to the first listener. The others never fail for a port that is in use.
@@ -39,7 +38,7 @@ export function configuredListeners(config, options) {
   const brokers = (services ?? [{ config: givenAdvertisedOf && !command ? {} : config }]).map((service) =>
     listenersOf(service, services !== undefined, givenAdvertisedOf !== undefined),
   )
-  const { chosen, rivals } = firstOf(brokers[0], options)
+  const { chosen, candidates } = firstOf(brokers[0], options)
   if (!chosen) {
     const protocol = protocolWith(users, tls)
     const portOf = consecutivePorts(port ?? (command ? KAFKA_PORT : 0))
@@ -48,12 +47,11 @@ export function configuredListeners(config, options) {
   }
 
   /** @type {string[]} */ const warnings = []
+  const byName = brokers.map((own) => matched(own, firstOf(own, options).chosen, brokers[0], chosen))
   /** The listener of each broker. A broker beyond the files' has the last one's, with the next ports. @param {string} name */
   const across = (name) => (/** @type {number} */ id) => {
-    const own = brokers[Math.min(id, brokers.length) - 1]
-    const listener =
-      own.find((one) => one.name === name) ?? (name === chosen.name ? firstOf(own, options).chosen : null)
-    return listener ? shifted(listener, Math.max(0, id - brokers.length)) : undefined
+    const listener = byName[Math.min(id, brokers.length) - 1].get(name)
+    return listener && shifted(listener, Math.max(0, id - brokers.length))
   }
 
   /** @param {Configured} configured of broker 1 @param {(listener: Configured) => number} portFor @returns {Listener} */
@@ -61,12 +59,16 @@ export function configuredListeners(config, options) {
     const { name, published } = configured
     const isFirst = configured === chosen
     // `users` and `tls` hold for all listeners, unless the configs say which ones they are for.
-    const deciding = isFirst ? rivals : brokers[0]
+    const deciding = isFirst ? candidates : brokers[0]
     const gets = (/** @type {typeof hasTls} */ has) =>
       has(configured.protocol) || !deciding.some((one) => has(one.protocol))
     const isLoginWanted = command?.usersAreFromFiles ? hasLogin(configured.protocol) : gets(hasLogin)
     const protocol = protocolWith(users && isLoginWanted, tls && gets(hasTls))
     warnings.push(...protocolWarnings(configured, protocol))
+    const isRaised = (/** @type {typeof hasTls} */ has) =>
+      has(protocol) && !has(configured.protocol) && brokers[0].some((one) => has(one.protocol))
+    if (isRaised(hasLogin) || isRaised(hasTls))
+      warnings.push(`listener ${name} is ${protocol} here, because users and tls apply to the first listener`)
 
     const wouldBypassLogin = users && !hasLogin(protocol) && !published && !isLoopback(host)
     const isPrivate = !isFirst && (wouldBypassLogin || (!published && isLoopback(configured.host ?? '')))
@@ -156,34 +158,22 @@ function legacyListener(config) {
 }
 
 /**
- * The listener whose addresses `listen` returns. `rivals`: those that clients reach just as well, and itself.
- * @param {Configured[]} listeners of one broker @param {Options} options
- * @returns {{ chosen: Configured | undefined, rivals: Configured[] }}
+ * A broker's listeners by the names that they have on broker 1. Those with other names are paired in their order.
+ * @param {Configured[]} own @param {Configured | undefined} ownFirst
+ * @param {Configured[]} model the listeners of broker 1 @param {Configured} modelFirst
  */
-function firstOf(listeners, { port, users, tls, command }) {
-  const wantsLogin = Boolean(users) && !command?.usersAreFromFiles
-  const rivals = preferred(listeners, [
-    (one) => Boolean(port) && (publishedPort(one) ?? one.advertised?.port) === port,
-    (one) => Boolean(port) && one.port === port,
-    (one) => localPort(one) !== undefined && one.published !== undefined,
-    (one) => one.advertised !== undefined,
-    // A program may have a proxy in front of it.
-    (one) => !one.isFromFile && FOR_OUTSIDE.test(one.name) && !one.isBetweenBrokers && !isForThisMachine(one),
-    (one) => isLoopback(one.advertised?.host ?? ''),
-    isForThisMachine,
-  ])
-  const [chosen] = preferred(rivals, [
-    (one) => hasLogin(one.protocol) === wantsLogin,
-    (one) => hasTls(one.protocol) === Boolean(tls),
-    (one) => !one.isBetweenBrokers,
-    (one) => FOR_OUTSIDE.test(one.name),
-  ])
-  return { chosen, rivals }
+function matched(own, ownFirst, model, modelFirst) {
+  const byName = new Map(own.map((one) => [one.name, one]))
+  if (ownFirst && !byName.has(modelFirst.name)) {
+    byName.delete(ownFirst.name)
+    byName.set(modelFirst.name, ownFirst)
+  }
+  const names = new Set(model.map(({ name }) => name))
+  const spare = [...byName].filter(([name]) => !names.has(name))
+  const missing = [...names].filter((name) => !byName.has(name))
+  for (const [at, name] of missing.slice(0, spare.length).entries()) byName.set(name, spare[at][1])
+  return byName
 }
-
-/** @template T @param {T[]} items @param {((item: T) => boolean)[]} preferences the strongest first */
-const preferred = (items, preferences) =>
-  preferences.reduce((left, isPreferred) => (left.some(isPreferred) ? left.filter(isPreferred) : left), items)
 
 /**
  * The containers of a compose file can all have the same port. A broker then takes the first one after it that no broker
