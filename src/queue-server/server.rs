@@ -125,6 +125,7 @@ impl Server {
             }
             Input::ShutDown => {
                 self.stop_at.get_or_insert(now + SHUTDOWN_WAIT);
+                self.queues.iter_mut().for_each(Queues::pause_shovels);
                 self.close_sockets();
             }
         }
@@ -275,7 +276,7 @@ impl Server {
         loop {
             self.topics.advance(now, queues, &mut self.brokers);
             while let Some(output) = queues.pop_output() {
-                match connection_of(&output) {
+                match output.connection() {
                     connection if connection.0 % 2 == 1 => {
                         self.sockets.output(now, connection, output, queues)
                     }
@@ -380,16 +381,4 @@ fn block(journal: &Journal, queues: &Queues, alarm: Option<Block>) -> Option<Blo
         _ => return None,
     };
     Some(Block { reason, is_alarm })
-}
-
-fn connection_of(output: &tabmq_queues::Output) -> ConnectionId {
-    use tabmq_queues::Output::*;
-    match output {
-        Barrier(session)
-        | Delivery(session, _)
-        | Cancelled(session, _)
-        | Failed(session, _)
-        | Confirm { session, .. } => session.connection,
-        Evicted { connection, .. } => *connection,
-    }
 }

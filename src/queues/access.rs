@@ -1,14 +1,21 @@
 //! Users, and what each may do in a virtual host.
 
+use md5::Md5;
 use sha2::{Digest, Sha256, Sha512};
 
 use crate::pattern::Pattern;
 use crate::{Error, ErrorKind};
 
+const SALT_BYTES: usize = 4;
+/// RabbitMQ's name of each hash function, and the bytes of a salt with its hash.
+const MD5: (&str, usize) = ("rabbit_password_hashing_md5", SALT_BYTES + 16);
+const SHA256: (&str, usize) = ("rabbit_password_hashing_sha256", SALT_BYTES + 32);
+const SHA512: (&str, usize) = ("rabbit_password_hashing_sha512", SALT_BYTES + 64);
+
 /// How a password is hashed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Hashing {
-    /// `rabbit_password_hashing_sha256`.
+    /// `rabbit_password_hashing_sha256`, or `rabbit_password_hashing_md5` if the hash has the length of MD5.
     #[default]
     Sha256,
     /// `rabbit_password_hashing_sha512`.
@@ -32,11 +39,46 @@ impl User {
         Self { password_hash: Hashing::Sha256.hash(&salt, password), hashing: Hashing::Sha256, tags }
     }
 
+    /// A user with a hash of RabbitMQ's. Without an algorithm, the hash's length tells it. If the hash can't be used, the user
+    /// can't log in, and the second value says why.
+    pub fn with_hash(algorithm: Option<&str>, hash: Vec<u8>, tags: Vec<String>) -> (Self, Option<String>) {
+        let is_meant =
+            |(name, bytes): &(&str, usize)| algorithm.map_or(*bytes == hash.len(), |own| own == *name);
+        let known =
+            [MD5, SHA256, SHA512].into_iter().find(is_meant).or(algorithm.is_none().then_some(SHA256));
+        let hashing = if known == Some(SHA512) { Hashing::Sha512 } else { Hashing::Sha256 };
+        let fault = match known {
+            _ if hash.is_empty() => None,
+            None => {
+                Some(format!("tabmq does not know the hashing algorithm '{:.255}'", algorithm.unwrap_or("")))
+            }
+            Some((name, bytes)) => (hash.len() != bytes)
+                .then(|| format!("the password hash has {} bytes, but {name} makes {bytes}", hash.len())),
+        };
+        let mut user = Self { password_hash: hash, hashing, tags };
+        // An unusable hash is kept for exports, unless it would then count as one of another algorithm.
+        if known.is_none_or(|(name, _)| name != user.algorithm()) {
+            user.password_hash.clear();
+        }
+        (user, fault)
+    }
+
+    /// RabbitMQ's name of the hash function, such as `rabbit_password_hashing_sha256`.
+    pub fn algorithm(&self) -> &'static str {
+        match self.hashing {
+            Hashing::Sha512 => SHA512.0,
+            Hashing::Sha256 if self.password_hash.len() == MD5.1 => MD5.0,
+            Hashing::Sha256 => SHA256.0,
+        }
+    }
+
     /// True if this is the user's password.
     pub fn has_password(&self, password: &[u8]) -> bool {
-        self.password_hash
-            .get(..4)
-            .is_some_and(|salt| self.hashing.hash(salt, password) == self.password_hash)
+        let Some((salt, hash)) = self.password_hash.split_at_checked(SALT_BYTES) else { return false };
+        if self.algorithm() == MD5.0 {
+            return Md5::digest([salt, password].concat())[..] == *hash;
+        }
+        self.hashing.hash(salt, password) == self.password_hash
     }
 }
 
@@ -102,7 +144,8 @@ impl Permission {
         self.0[access as usize].as_str()
     }
 
-    /// True if the user has this right on this name. The default exchange counts as `amq.default`.
+    /// True if the user has this right on this name. The default exchange counts as `amq.default`. False if the expression
+    /// reaches its step limit.
     pub fn allows(&self, access: Access, name: &str) -> bool {
         match self.pattern(access) {
             // Checked at each publish.
@@ -134,6 +177,26 @@ mod tests {
         assert_eq!(user.password_hash[..8], [0x90, 0x8d, 0xc6, 0x0a, 0xa5, 0xb9, 0x24, 0xb3]);
         assert!(user.has_password(b"test12") && !user.has_password(b"test13"));
         assert!(!User::default().has_password(b""));
+    }
+
+    #[test]
+    fn a_hash_logs_in_only_with_its_own_algorithm() {
+        let md5 = [&b"salt"[..], &Md5::digest(b"saltsecret")].concat();
+        let [sha256, sha512] = [Hashing::Sha256, Hashing::Sha512].map(|it| it.hash(b"salt", b"secret"));
+        for (own, hash) in [(MD5.0, md5), (SHA256.0, sha256), (SHA512.0, sha512)] {
+            for algorithm in [None, Some(MD5.0), Some(SHA256.0), Some(SHA512.0), Some("bcrypt")] {
+                let (user, fault) = User::with_hash(algorithm, hash.clone(), Vec::new());
+                let is_usable = algorithm.is_none_or(|name| name == own);
+                assert_eq!((user.has_password(b"secret"), fault.is_none()), (is_usable, is_usable));
+                assert!(!user.has_password(b"other") && (!is_usable || user.algorithm() == own));
+            }
+        }
+    }
+
+    #[test]
+    fn a_permission_denies_at_the_step_limit() {
+        let permission = Permission::new("", "", r"^(?!(a|a)*\1b)").unwrap();
+        assert!(permission.allows(Access::Read, "aaaa") && !permission.allows(Access::Read, &"a".repeat(40)));
     }
 
     #[test]

@@ -103,7 +103,10 @@ const SETTINGS: &[Row] = &[
 
     works(Exchange, "alternate-exchange", "Names the exchange for messages that match no binding. It is also a policy key."),
     works(Exchange, "x-delayed-type", "Chooses how a delayed exchange routes.").unless("It needs the exchange type `x-delayed-message`."),
-    works(Binding, "arguments", "Match headers, as `x-match` says.").unless("Only a headers exchange reads a binding's arguments."),
+    works(Exchange, "hash-header hash-property", "Choose what is hashed instead of the routing key.").unless("It needs the exchange type `x-consistent-hash`."),
+    works(Exchange, "x-recent-history-length", "Limits the number of messages that are kept.").unless("It needs the exchange type `x-recent-history`."),
+    works(Binding, "arguments", "Match headers, as `x-match` or a JMS selector says.")
+        .unless("Only the exchange types `headers` and `x-jms-topic` read a binding's arguments."),
 
     works(Consumer, "x-priority", "Serves consumers with a higher value first.").unless("The single active consumer is always the oldest."),
     works(Consumer, "x-stream-offset", "Chooses where to start in a stream."),

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::{Name, Table};
+use crate::{Name, Table, Value};
 
 /// A message, as it was published or dead-lettered.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -48,6 +48,12 @@ pub struct Properties {
     pub app_id: Option<Bytes>,
     /// Has no meaning, and is passed on.
     pub cluster_id: Option<Bytes>,
+}
+
+impl Message {
+    pub(crate) fn header(&self, name: impl AsRef<[u8]>) -> Option<&Value> {
+        self.properties.headers.as_ref()?.get(name)
+    }
 }
 
 impl Properties {

@@ -68,6 +68,20 @@ pub enum Output {
     },
 }
 
+impl Output {
+    /// The connection that it is for.
+    pub fn connection(&self) -> ConnectionId {
+        match self {
+            Self::Barrier(session)
+            | Self::Delivery(session, _)
+            | Self::Cancelled(session, _)
+            | Self::Failed(session, _)
+            | Self::Confirm { session, .. } => session.connection,
+            Self::Evicted { connection, .. } => *connection,
+        }
+    }
+}
+
 /// A record of the journal. The latest value of each key is the state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {

@@ -88,6 +88,11 @@ impl Policy {
         self.pattern.matches(name)
     }
 
+    /// True if the pattern has reached the step limit since the last call.
+    pub(crate) fn take_given_up(&self) -> bool {
+        self.pattern.take_given_up()
+    }
+
     /// True if `apply_to` includes this target.
     pub(crate) fn is_for(&self, target: Target) -> bool {
         match self.apply_to.as_str() {

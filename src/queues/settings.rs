@@ -5,6 +5,7 @@ use tabmq_base::time::{Duration, Instant};
 
 use crate::arguments::{self, OF_CONSUMERS, OF_QUEUES, invalid, same, same_argument};
 pub use crate::arguments::{QueueType, Resource, expiration};
+use crate::exchange_types::Router;
 use crate::policy::{Policy, Target};
 use crate::routing::ExchangeKind;
 use crate::{Error, ErrorKind, ExchangeSpec, Name, QueueSpec, StreamOffset, Table, Value, age};
@@ -184,10 +185,16 @@ pub(crate) fn chosen_text<'a>(
 /// The type of an exchange that holds messages back.
 const DELAYED: &str = "x-delayed-message";
 
+/// The type by which an exchange routes.
+pub(crate) fn routing_type(spec: &ExchangeSpec) -> &str {
+    let delayed = spec.arguments.get("x-delayed-type").and_then(Value::as_str);
+    delayed.filter(|_| spec.kind == DELAYED).unwrap_or(&spec.kind)
+}
+
 /// The settings of an exchange.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExchangeSettings {
-    /// How it routes.
+    /// How it routes. `Fanout` for the types of RabbitMQ's plugins, such as `x-consistent-hash`, which choose among all bindings.
     pub kind: ExchangeKind,
     /// True for the type `x-delayed-message`, which holds a message back for the ms of its header `x-delay`.
     pub is_delayed: bool,
@@ -207,8 +214,9 @@ impl ExchangeSettings {
             Some(kind) => kind,
             None => return Err(invalid("'x-delayed-type' must be an existing exchange type")),
         };
-        let kind =
-            ExchangeKind::parse(kind).ok_or_else(|| refuse(format!("unknown exchange type '{kind}'")))?;
+        let known =
+            Router::new(kind, &spec.arguments)?.map(|_| ExchangeKind::Fanout).or(ExchangeKind::parse(kind));
+        let kind = known.ok_or_else(|| refuse(format!("unknown exchange type '{kind}'")))?;
         let alternate = arguments::exchange_name("alternate-exchange", exchange, &spec.arguments)?
             .or_else(|| policy?.definition.get("alternate-exchange")?.as_str());
         Ok(Self { kind, is_delayed, alternate: alternate.map(Name::from) })
@@ -224,7 +232,7 @@ impl ExchangeSettings {
             Self::new(exchange, received, None)?;
         }
         // RabbitMQ prints the type as an Erlang atom, which has quotes if it has a hyphen.
-        let atom = |kind: &str| if kind == DELAYED { format!("'{kind}'") } else { kind.to_owned() };
+        let atom = |kind: &str| if kind.contains('-') { format!("'{kind}'") } else { kind.to_owned() };
         same("type", exchange, atom(&current.kind), atom(&received.kind))?;
         same("durable", exchange, current.durable, received.durable)?;
         same("auto_delete", exchange, current.auto_delete, received.auto_delete)?;

@@ -35,7 +35,7 @@ pub struct VhostSpec {
 /// The declaration of an exchange.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ExchangeSpec {
-    /// `direct`, `fanout`, `topic`, `headers` or `x-delayed-message`.
+    /// One of `EXCHANGE_TYPES`.
     pub kind: String,
     /// It survives a restart.
     pub durable: bool,

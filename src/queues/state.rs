@@ -7,8 +7,10 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Instant;
 
 use crate::entry::{Entry, QueueId};
+use crate::parameter::{Parameter, ParameterKey};
 use crate::queue::Queue;
 use crate::session::{Connection, Consumer, Pending, Session};
+use crate::shovel::Shovels;
 use crate::stats::{Meter, next_sample};
 use crate::store::{Loading, Mark, Store};
 use crate::trace::Trace;
@@ -34,6 +36,10 @@ pub struct Queues {
     pub(crate) connections: SortedMap<ConnectionId, Connection>,
     pub(crate) sessions: BTreeMap<SessionId, Box<Session>>,
     pub(crate) consumers: BTreeMap<ConsumerId, Consumer>,
+    pub(crate) parameters: BTreeMap<ParameterKey, Parameter>,
+    pub(crate) shovels: Shovels,
+    /// The bytes in the histories of all `x-recent-history` exchanges.
+    pub(crate) history_bytes: usize,
     pub(crate) agenda: Agenda,
     pub(crate) warnings: Warnings,
     pub(crate) topics: Topics,
@@ -61,6 +67,9 @@ impl Queues {
             connections: SortedMap::new(),
             sessions: BTreeMap::new(),
             consumers: BTreeMap::new(),
+            parameters: BTreeMap::new(),
+            shovels: Shovels::default(),
+            history_bytes: 0,
             agenda: Agenda::default(),
             warnings: Warnings::default(),
             topics: Topics::default(),
@@ -202,7 +211,7 @@ pub(crate) struct Appending {
 pub(crate) struct Topics {
     /// Each with its number of records.
     pub known: SortedMap<Name, u64>,
-    /// True while dead letters wait for the first list after loading, because some may be for a topic.
+    /// True while dead letters and shovels wait for the first list after loading, because some may be for a topic.
     pub is_listing: bool,
     pub requests: VecDeque<TopicRequest>,
     /// The requests without an answer, each with the session that waits for it.

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
-use crate::vhost::header;
 use crate::{Message, Table, Value};
 
 pub(crate) const FILTER: &str = "x-stream-filter";
@@ -27,7 +26,7 @@ impl StreamFilter {
     }
 
     pub fn matches(&self, message: &Message) -> bool {
-        let value = header(message, "x-stream-filter-value").and_then(text);
+        let value = message.header("x-stream-filter-value").and_then(text);
         value.map_or(self.matches_unfiltered, |value| self.values.contains(value))
     }
 }

@@ -4,8 +4,9 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Duration;
 
 use crate::entry::QueueId;
+use crate::exchange_types::Router;
 use crate::routing::{Bindings, ExchangeKind};
-use crate::settings::ExchangeSettings;
+use crate::settings::{ExchangeSettings, routing_type};
 use crate::stats::Meter;
 use crate::{Binding, Destination, ExchangeSpec, Message, Name, Permission, Policy, Value, VhostSpec};
 
@@ -28,6 +29,8 @@ pub(crate) struct Exchange {
     pub settings: ExchangeSettings,
     pub policy: Option<Name>,
     pub bindings: Bindings,
+    /// For the types of RabbitMQ's plugins.
+    pub router: Option<Box<Router>>,
     /// The queue in which its delayed messages wait.
     pub delayed: Option<QueueId>,
     pub meter: Box<Meter>,
@@ -35,7 +38,10 @@ pub(crate) struct Exchange {
 
 impl Exchange {
     pub fn new(spec: ExchangeSpec, settings: ExchangeSettings) -> Self {
+        // `settings` were made from the same arguments, so these are valid.
+        let router = Router::new(routing_type(&spec), &spec.arguments).ok().flatten().map(Box::new);
         Self {
+            router,
             bindings: Bindings::new(settings.kind),
             spec,
             settings,
@@ -53,6 +59,15 @@ pub(crate) struct Route {
     pub queues: Vec<QueueId>,
     /// Those that it has passed; only for the trace.
     pub exchanges: Vec<Name>,
+    /// Those that add it to their history.
+    pub histories: Vec<Name>,
+}
+
+impl Route {
+    /// Straight into a queue, past all exchanges.
+    pub fn to(queue: Option<QueueId>) -> Self {
+        Self { queues: Vec::from_iter(queue), ..Self::default() }
+    }
 }
 
 /// See the file's head.
@@ -100,7 +115,7 @@ impl Vhost {
         while let Some(name) = next {
             if let Some(exchange) = self.exchanges.get(name) {
                 route.exchanges.extend(is_traced.then(|| name.clone()));
-                self.pass(name, exchange, message, has_one_key, &mut route.queues, |other| {
+                self.pass(name, exchange, message, has_one_key, &mut route, |other| {
                     if other != first && seen.insert(other) {
                         ahead.push(other);
                     }
@@ -114,16 +129,16 @@ impl Vhost {
 
     fn pass<'a>(
         &'a self,
-        name: &str,
+        name: &Name,
         exchange: &'a Exchange,
         message: &Message,
         has_one_key: bool,
-        queues: &mut Vec<QueueId>,
+        Route { queues, histories, .. }: &mut Route,
         mut go_to: impl FnMut(&'a Name),
     ) {
-        let has_keys =
-            !has_one_key && matches!(exchange.settings.kind, ExchangeKind::Direct | ExchangeKind::Topic);
-        let keys = keys(message).take(if has_keys { usize::MAX } else { 1 });
+        let reads_keys = exchange.router.is_some()
+            || matches!(exchange.settings.kind, ExchangeKind::Direct | ExchangeKind::Topic);
+        let keys = keys(message).take(if reads_keys && !has_one_key { usize::MAX } else { 1 });
         if name.is_empty() {
             return queues.extend(keys.filter_map(|key| self.queues.get(std::str::from_utf8(key).ok()?)));
         }
@@ -132,18 +147,20 @@ impl Vhost {
         }
 
         let mut is_matched = false;
-        exchange.bindings.matches(
-            &message.routing_key,
-            keys.skip(1),
-            message.properties.headers.as_ref(),
-            |binding| {
-                is_matched = true;
-                match &binding.destination {
-                    Destination::Queue(queue) => queues.extend(self.queues.get(queue)),
-                    Destination::Exchange(other) => go_to(other),
-                }
-            },
-        );
+        let mut found = |destination: &'a Destination| {
+            is_matched = true;
+            match destination {
+                Destination::Queue(queue) => queues.extend(self.queues.get(queue)),
+                Destination::Exchange(other) => go_to(other),
+            }
+        };
+        if let Some(router) = &exchange.router {
+            histories.extend(router.remembers(message).then(|| name.clone()));
+            router.route(exchange.bindings.iter(), message, keys, found);
+        } else {
+            let (key, headers) = (&message.routing_key, message.properties.headers.as_ref());
+            exchange.bindings.matches(key, keys.skip(1), headers, |binding| found(&binding.destination));
+        }
         if let Some(alternate) = exchange.settings.alternate.as_ref().filter(|_| !is_matched) {
             go_to(alternate);
         }
@@ -157,7 +174,7 @@ fn dedup(queues: &mut Vec<QueueId>) {
 
 /// The routing key, and those of the headers `CC` and `BCC`.
 fn keys(message: &Message) -> impl Iterator<Item = &[u8]> {
-    let more = ["CC", "BCC"].into_iter().flat_map(|name| match header(message, name) {
+    let more = ["CC", "BCC"].into_iter().flat_map(|name| match message.header(name) {
         Some(Value::Array(keys)) => keys.as_slice(),
         _ => &[],
     });
@@ -165,13 +182,9 @@ fn keys(message: &Message) -> impl Iterator<Item = &[u8]> {
     std::iter::once(&message.routing_key[..]).chain(more)
 }
 
-pub(crate) fn header<'a>(message: &'a Message, name: &str) -> Option<&'a Value> {
-    message.properties.headers.as_ref()?.get(name)
-}
-
 /// How long a delayed exchange holds a message back: its `x-delay`, if that is from 1 to 2^32 - 1 ms.
 pub(crate) fn delay(message: &Message) -> Option<Duration> {
-    let value = header(message, "x-delay")?;
+    let value = message.header("x-delay")?;
     let ms = value.as_integer().or_else(|| value.as_str()?.parse().ok());
     let ms = u32::try_from(ms.or_else(|| Some(value.as_float()? as i64))?).ok()?;
     (ms > 0).then(|| Duration::from_millis(ms.into()))

@@ -270,7 +270,7 @@ impl Queues {
     }
 
     fn place_letter(&mut self, id: QueueId, letter: &mut Letter, old: &Message, targets: Vec<QueueId>) {
-        let (Some(queue), Some((message, route))) =
+        let (Some(queue), Some((message, mut route))) =
             (self.queues.get(&id), self.route_letter(id, letter, old))
         else {
             return;
@@ -278,6 +278,8 @@ impl Queues {
         let (cause, reason) = (letter.entry.message, letter.reason);
         if letter.taken_by.is_empty() {
             self.trace.dead_lettered(queue, cause, reason);
+        } else {
+            route.histories.clear();
         }
         let origin = Origin {
             cause: Some(cause),

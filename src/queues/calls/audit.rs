@@ -6,7 +6,9 @@ use std::fmt::Display;
 
 use crate::audit::Place;
 use crate::entry::QueueId;
+use crate::exchange_types::Router;
 use crate::jms::SELECTOR;
+use crate::pattern::STEPS_MAX;
 use crate::settings::{Overflow, QueueType, Resource, chosen_text};
 use crate::stream_filter::{FILTER, MATCH_UNFILTERED};
 use crate::vhost::Exchange;
@@ -42,6 +44,12 @@ impl Queues {
     /// All warnings so far, oldest first: settings without effect, and dead letters that are stuck. The list is bounded.
     pub fn warnings(&self) -> &[String] {
         &self.warnings.texts
+    }
+
+    /// Adds a warning, unless this subject has had one. `kind` is a plural noun, by which their number is bounded.
+    #[doc(hidden)]
+    pub fn warn(&mut self, kind: &'static str, subject: &str, text: &str) {
+        self.warnings.add(kind, subject.into(), format_args!("{text}"));
     }
 
     /// Warns if a setting is unknown, or never has an effect.
@@ -91,7 +99,9 @@ impl Queues {
 
     pub(super) fn audit_exchange(&mut self, resource: Resource, exchange: &Exchange) {
         for (name, _) in named(&exchange.spec.arguments) {
-            if name == "x-delayed-type" && !exchange.settings.is_delayed {
+            if name == "x-delayed-type" && !exchange.settings.is_delayed
+                || !Router::reads(exchange.router.as_deref(), &name)
+            {
                 self.warnings.ignored(Place::Exchange, &name, &resource);
             } else {
                 self.warnings.audit(Place::Exchange, &name, &resource);
@@ -122,6 +132,18 @@ impl Queues {
                 let text = format_args!("ignored '{key}' of {owner}. The policy applies only to {apply_to}.");
                 self.warnings.add("misplaced policy keys", key.to_string(), text);
             }
+        }
+    }
+
+    /// Warns of the policies whose patterns have reached the step limit.
+    pub(super) fn audit_patterns(&mut self, vhost: &str) {
+        let policies = self.vhosts.get(vhost).into_iter().flat_map(|vhost| &vhost.policies);
+        for (name, _) in policies.filter(|(_, policy)| policy.take_given_up()) {
+            let owner = Resource { what: "policy", name, vhost };
+            let text = format_args!(
+                "{owner} does not apply to names for which its pattern takes more than {STEPS_MAX} steps."
+            );
+            self.warnings.add("costly patterns", owner.to_string(), text);
         }
     }
 
@@ -160,6 +182,7 @@ impl Queues {
                 self.warnings.add("skipped policies", format!("{kind} {} {name}", queue.vhost), text);
             }
         }
+        self.audit_patterns(&queue.vhost.clone());
     }
 
     /// Warns of a stream's retention settings that differ from `applied`, since its topic exists already.

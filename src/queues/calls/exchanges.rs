@@ -8,6 +8,7 @@ use super::checks::{
 use crate::access::Access;
 use crate::audit::Place;
 use crate::entry::QueueId;
+use crate::exchange_types::Router;
 use crate::policy::Target;
 use crate::queue::{Queue, Role};
 use crate::routing::ExchangeKind;
@@ -96,7 +97,19 @@ impl Queues {
         let is_stored = is_durable && exchange.spec.durable;
         self.check_destination(session, &client.vhost, &binding.destination)?;
         exchange.bindings.check(&binding)?;
-        if exchange.settings.kind != ExchangeKind::Headers && !binding.arguments.0.is_empty() {
+        let router = exchange.router.as_deref();
+        if let Some(router) = router {
+            let kind = match &binding.destination {
+                Destination::Queue(name) => self.lookup(&client.vhost, name).map(|queue| queue.settings.kind),
+                Destination::Exchange(_) => None,
+            };
+            router.check(&source, &binding, kind)?;
+        }
+        let rank = router.and_then(|router| router.rank(&binding));
+        let reads_arguments =
+            exchange.settings.kind == ExchangeKind::Headers || matches!(router, Some(Router::JmsTopic(_)));
+        let has_history = matches!(router, Some(Router::RecentHistory(_)));
+        if !reads_arguments && !binding.arguments.0.is_empty() {
             let owner = format!("a binding from {}", exchange_named(&client.vhost, &source));
             self.warnings.ignored(Place::Binding, "arguments", &owner);
         }
@@ -107,10 +120,13 @@ impl Queues {
         }
         if is_stored {
             let key = record::binding_key(&client.vhost, &source, &binding);
-            self.store.define(key.clone(), record::nothing());
+            self.store.define(key.clone(), record::binding(rank));
             self.await_definition(session, &key);
         }
-        self.insert_binding(&client.vhost, (*source).into(), binding);
+        let (source, destination) = (Name::from(source), binding.destination.clone());
+        if self.insert_binding(&client.vhost, source.clone(), binding, rank) && has_history {
+            self.change(session, |queues| queues.replay_history(&client.vhost, &source, &destination));
+        }
         Ok(())
     }
 
@@ -182,6 +198,9 @@ impl Queues {
     ) {
         self.audit_exchange(exchange_named(vhost, &name), &exchange);
         self.topology_changed();
+        if let Some(router) = &mut exchange.router {
+            router.seed(&mut self.rng);
+        }
         if exchange.settings.is_delayed {
             exchange.delayed = Some(delayed);
             let spec = QueueSpec { durable: exchange.spec.durable, ..QueueSpec::default() };
@@ -200,15 +219,26 @@ impl Queues {
             exchange.apply_policy(exchange_named(vhost, &name), &state.policies);
             state.exchanges.insert(name, exchange);
         }
+        self.audit_patterns(vhost);
     }
 
-    pub(super) fn insert_binding(&mut self, vhost: &str, source: Name, binding: Binding) {
+    /// False if it was there. `rank`: see `Router::rank`.
+    pub(super) fn insert_binding(
+        &mut self,
+        vhost: &str,
+        source: Name,
+        binding: Binding,
+        rank: Option<u64>,
+    ) -> bool {
         self.topology_changed();
-        if let Some(vhost) = self.vhosts.get_mut(vhost)
-            && vhost.exchanges.get_mut(&source).is_some_and(|it| it.bindings.insert(binding.clone()))
-        {
+        let Some(vhost) = self.vhosts.get_mut(vhost) else { return false };
+        let Some(exchange) = vhost.exchanges.get_mut(&source) else { return false };
+        let is_new = exchange.bindings.insert(binding.clone());
+        if is_new {
+            exchange.router.iter_mut().for_each(|router| router.insert(&binding, rank));
             vhost.bound_to.entry(binding.destination.clone()).or_default().insert((source, binding));
         }
+        is_new
     }
 
     /// True if that was the last binding of an auto-delete exchange.
@@ -217,6 +247,7 @@ impl Queues {
         let Some(vhost) = self.vhosts.get_mut(vhost_name) else { return false };
         let is_last = match vhost.exchanges.get_mut(&source) {
             Some(exchange) => {
+                exchange.router.iter_mut().for_each(|router| router.remove(&binding));
                 exchange.bindings.remove(&binding)
                     && exchange.spec.auto_delete
                     && exchange.bindings.is_empty()
@@ -249,6 +280,9 @@ impl Queues {
             {
                 self.store.undefine(&record::key(record::EXCHANGE, &[vhost_name, name]));
                 bindings.extend(exchange.bindings.iter().map(|binding| (name.clone(), binding.clone())));
+                if let Some(Router::RecentHistory(history)) = exchange.router.as_deref() {
+                    self.history_bytes -= history.bytes;
+                }
                 if let Some(delayed) = exchange.delayed {
                     self.remove_queue(delayed, None);
                 }

@@ -120,13 +120,13 @@ impl Queues {
                 };
                 self.insert_queue(Queue::new(self.now, id, vhost, name, role, kind, spec));
             }
-            Definition::Binding { vhost, source, binding } => {
+            Definition::Binding { vhost, source, binding, rank } => {
                 let has_source =
                     self.vhosts.get(&vhost).is_some_and(|vhost| vhost.exchanges.contains_key(&source));
                 if !has_source || self.is_durable(&vhost, &binding.destination).is_none() {
                     return Ok(false);
                 }
-                self.insert_binding(&vhost, source, binding);
+                self.insert_binding(&vhost, source, binding, rank);
             }
             Definition::Position { queue, partition, offset, topic_id } => {
                 if !self.queues.contains_key(&queue) {
@@ -137,6 +137,7 @@ impl Queues {
                 positions.offsets.insert(partition, offset);
             }
             Definition::Format => {}
+            Definition::Parameter { key, parameter } => return Ok(self.restore_parameter(key, parameter)?),
         }
         Ok(true)
     }

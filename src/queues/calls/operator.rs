@@ -33,9 +33,11 @@ impl Queues {
 
     /// Deletes a virtual host and all that is in it, and evicts its connections.
     pub fn delete_vhost(&mut self, name: &str) -> Result<(), Error> {
-        let vhost = self.vhosts.get(name).ok_or_else(|| no_vhost(name))?;
+        self.vhost_mut(name)?;
         // First, so that the rest is orphans if the server ends in between.
         self.store.undefine(&record::key(record::VHOST, &[name]));
+        self.delete_parameters(name);
+        let vhost = self.vhosts.get(name).ok_or_else(|| no_vhost(name))?;
         for user in vhost.permissions.keys() {
             self.store.undefine(&record::key(record::PERMISSION, &[name, user]));
         }
@@ -171,6 +173,7 @@ impl Queues {
             self.apply_queue_policy(queue);
             self.audit_retention(queue, &before);
         }
+        self.audit_patterns(vhost_name);
         self.topology_changed();
     }
 

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use crate::jms::fields::{FIRST_OF_GROUP, TRACE_ID};
 use crate::session::{Consumer, Held, Outgoing, Pending};
+use crate::shovel::ShovelId;
 use crate::state::Confirm;
 use crate::stats::Stat;
 use crate::store::Fetched;
-use crate::vhost::header;
 use crate::{Delivery, DropReason, Error, Event, Message, Output, Queues, SessionId, Table, Value};
 
 /// The header with which a record of a stream is delivered.
@@ -32,6 +32,19 @@ impl Queues {
 
     /// The next output. Dispatch runs only a bounded way ahead of this, and goes on here. It may make new records.
     pub fn pop_output(&mut self) -> Option<Output> {
+        loop {
+            match self.next_output() {
+                Some(output) => match ShovelId::of(output.connection()) {
+                    Some(shovel) => self.shovel_output(shovel, output),
+                    None => return Some(output),
+                },
+                None if self.run_shovels() => {}
+                None => return None,
+            }
+        }
+    }
+
+    fn next_output(&mut self) -> Option<Output> {
         if let Some(output) = self.agenda.outputs.pop_front().or_else(|| self.pop_confirm()) {
             return Some(output);
         }
@@ -211,7 +224,7 @@ impl Queues {
 
 /// A message keeps `BCC` in its queues, since its dead letter is routed by it too.
 pub(super) fn without_bcc(mut message: Arc<Message>) -> Arc<Message> {
-    if let Some(Value::Array(_)) = header(&message, "BCC") {
+    if let Some(Value::Array(_)) = message.header("BCC") {
         Arc::make_mut(&mut message).properties.headers.as_mut().map(|headers| headers.remove("BCC"));
     }
     message

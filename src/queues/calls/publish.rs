@@ -14,7 +14,7 @@ use crate::settings::{Overflow, expiration};
 use crate::state::Confirm;
 use crate::stats::Stat;
 use crate::store::Mark;
-use crate::vhost::{Route, Vhost, delay, header};
+use crate::vhost::{Route, Vhost, delay};
 use crate::{
     ConnectionId, DeathReason, DropReason, Error, ErrorKind, Event, Message, MessageId, Name, Queues,
     SessionId, Value, death,
@@ -133,9 +133,9 @@ impl Queues {
         if queue.topic().is_none() && queue.refuses(message.body.len()) {
             return Ok(false);
         }
-        let has_died = header(&message, "x-death").is_some();
+        let has_died = message.header("x-death").is_some();
         let origin = Origin { connection: Some(session.connection), has_died, ..Origin::default() };
-        let route = Route { queues: vec![queue.id], exchanges: Vec::new() };
+        let route = Route::to(Some(queue.id));
         let placed = self.place(&client.vhost, &message, route, origin);
         self.published(session, placed, None);
         Ok(true)
@@ -171,7 +171,7 @@ impl Queues {
             return refuse("fast reply consumer does not exist");
         }
         for name in ["CC", "BCC"] {
-            if let Some(value) = header(message, name).filter(|value| !matches!(value, Value::Array(_))) {
+            if let Some(value) = message.header(name).filter(|value| !matches!(value, Value::Array(_))) {
                 let kind = value.type_name();
                 return refuse(format!("invalid message: {{unacceptable_type_in_header,\"{name}\",{kind}}}"));
             }
@@ -227,6 +227,9 @@ impl Queues {
         origin: Origin,
     ) -> Placed {
         let (id, mut steps) = (MessageId(self.next_id()), 0);
+        if !route.histories.is_empty() {
+            self.remember(vhost, &route.histories, message, origin.has_one_key);
+        }
         route.queues.retain(|queue| {
             self.queues.get(queue).and_then(|queue| queue.selection.filter.as_ref()).is_none_or(|filter| {
                 let sender = origin.connection.and_then(|id| self.connections.get(&id));

@@ -154,6 +154,10 @@ impl Queues {
             settings.dead_letter_exchange.as_deref() == Some("")
                 && key.is_some_and(|key| is_plain_topic(key) && self.lookup("/", key).is_none())
         });
+        let shovelled = self.shovels.all.values().flat_map(|shovel| shovel.spec.queues());
+        self.topics.is_listing |= shovelled
+            .into_iter()
+            .any(|(vhost, name)| vhost == "/" && is_plain_topic(name) && self.lookup("/", name).is_none());
         if self.topics.is_listing {
             self.request(Purpose::FirstList, None, |id| TopicRequest::List { id });
         }
@@ -491,7 +495,7 @@ impl Queues {
         let (vhost, is_durable) = (queue.vhost.clone(), queue.spec.durable);
         self.atomically(|queues| {
             replaced.iter().for_each(|old| forget(&mut queues.store, id, old));
-            let route = Route { queues: vec![id], exchanges: Vec::new() };
+            let route = Route::to(Some(id));
             queues.place(&vhost, message, route, Origin { is_record: true, ..Origin::default() });
             if is_durable {
                 queues.store.define(record::position_key(id, partition), record::position(next, topic_id));

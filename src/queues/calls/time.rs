@@ -4,6 +4,7 @@ use tabmq_base::time::{Duration, Instant, earliest};
 
 use super::dispatch::CONSUMER_TIMEOUT;
 use crate::entry::NEVER;
+use crate::shovel::ShovelId;
 use crate::state::Timer;
 use crate::{ErrorKind, Queues, SessionId};
 
@@ -12,7 +13,7 @@ impl Queues {
     pub fn tick(&mut self, now: Instant) {
         if now > self.now {
             self.sample(now);
-            (self.now, self.agenda.routed_on) = (now, 0);
+            (self.now, self.agenda.routed_on, self.shovels.work) = (now, 0, 0);
             self.trace.recording.iter_mut().for_each(|recording| recording.now = now);
         }
         while let Some(&(at, timer)) = self.agenda.timers.first()
@@ -37,7 +38,11 @@ impl Queues {
     pub fn deadline(&self) -> Option<Instant> {
         let timer = self.agenda.timers.first().map(|(at, _)| *at);
         let step = self.agenda.deferred.front().map(|_| self.now + Duration::from_millis(1));
-        if self.agenda.dirty.is_empty() { earliest(timer, step) } else { Some(self.now) }
+        if self.agenda.dirty.is_empty() {
+            earliest(earliest(timer, step), self.shovel_deadline())
+        } else {
+            Some(self.now)
+        }
     }
 
     /// The time of the last `tick`.
@@ -59,6 +64,10 @@ impl Queues {
     fn check_acks(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else { return };
         session.timer = NEVER;
+        // A shovel holds messages for as long as its destination is full.
+        if ShovelId::of(id.connection).is_some() {
+            return;
+        }
         let Some(first) = session.held.iter().min_by_key(|held| held.deadline) else { return };
         if first.deadline > self.now {
             return self.agenda.advance_timer(Timer::Session(id), &mut session.timer, first.deadline);

@@ -6,7 +6,6 @@ use bytes::Bytes;
 use tabmq_selector::{Operand, Selector};
 
 use super::{Address, AddressKind};
-use crate::vhost::header;
 use crate::{Message, Value};
 
 /// The beginning of the headers that are no properties of JMS.
@@ -43,12 +42,12 @@ const DEFAULT_PRIORITY: u8 = 4;
 
 /// A header that is a string.
 pub fn text<'a>(message: &'a Message, name: &str) -> Option<&'a Bytes> {
-    if let Value::Text(text) = header(message, name)? { Some(text) } else { None }
+    if let Value::Text(text) = message.header(name)? { Some(text) } else { None }
 }
 
 /// A header that is an integer, or the digits of one.
 pub fn integer(message: &Message, name: &str) -> Option<i64> {
-    let value = header(message, name)?;
+    let value = message.header(name)?;
     value.as_integer().or_else(|| value.as_str()?.trim_ascii().parse().ok())
 }
 
@@ -133,7 +132,7 @@ fn field<'a>(message: &'a Message, returns: u32, name: &str) -> Operand<'a> {
         "JMSRedelivered" => Operand::Bool(returns > 0),
         "JMSXDeliveryCount" => Operand::Int(returns.saturating_add(1) as i32),
         GROUP_SEQUENCE => Operand::Int(integer(message, name).unwrap_or(0) as i32),
-        _ => header(message, name).map_or(Operand::Null, operand),
+        _ => message.header(name).map_or(Operand::Null, operand),
     }
 }
 

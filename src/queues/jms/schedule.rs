@@ -4,7 +4,6 @@ use tabmq_base::time::{Duration, Instant};
 
 use super::cron::Cron;
 use super::fields::{self, DUE, EXPIRATION, JOB_ID, TIMESTAMP};
-use crate::vhost::header;
 use crate::{Error, ErrorKind, Message, Value};
 
 const DELAY: &str = "AMQ_SCHEDULED_DELAY";
@@ -32,7 +31,7 @@ pub(crate) struct Firing {
 impl Schedule {
     /// What a client's message asks for. One that has come from a schedule is not scheduled again.
     pub fn asked_by(now: Instant, message: &Message) -> Result<Option<Self>, Error> {
-        let has = |name: &str| header(message, name).is_some();
+        let has = |name: &str| message.header(name).is_some();
         if ![DELAY, PERIOD, CRON].into_iter().any(has) || has(JOB_ID) {
             return Ok(None);
         }
@@ -44,7 +43,7 @@ impl Schedule {
     }
 
     fn of(message: &Message) -> Result<Self, Error> {
-        let number = |name| match header(message, name) {
+        let number = |name| match message.header(name) {
             None => Ok(0),
             Some(value) => fields::integer(message, name)
                 .ok_or_else(|| refusal(format!("{name} must be a whole number, not '{value}'"))),
@@ -53,7 +52,7 @@ impl Schedule {
             Ok(ms) => Ok(Duration::from_millis(ms)),
             Err(_) => Err(refusal(format!("{name} must not be negative"))),
         };
-        let cron = header(message, CRON).map(Value::to_string).filter(|text| !text.is_empty()).map(|text| {
+        let cron = message.header(CRON).map(Value::to_string).filter(|text| !text.is_empty()).map(|text| {
             Cron::parse(&text).ok_or_else(|| {
                 refusal(format!("{CRON} is no cron entry of five fields (0-59 0-23 1-31 1-12 0-6): '{text}'"))
             })
@@ -108,7 +107,7 @@ impl Schedule {
         }
         let mut delivery = job.clone();
         // The last of several keeps no id that an earlier one might have had.
-        if [REPEAT, CRON].iter().any(|name| header(job, name).is_some()) {
+        if [REPEAT, CRON].iter().any(|name| job.header(name).is_some()) {
             delivery.properties.message_id = Some(id().into());
         }
         let (sent_at, expiration) = (fields::timestamp(job), fields::expiration(job));

@@ -1,4 +1,5 @@
-//! The records of the journal: a stored format, version 1; a position, `format` and an entry that JMS concerns have version 2.
+//! The records of the journal: a stored format, version 1. A position, an entry that JMS concerns and a binding of a
+//! consistent-hash exchange have version 2, and `format` has version 3.
 //!
 //! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
 //! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset
@@ -7,19 +8,23 @@
 //! ```text
 //! kind           rest of the key                       value, after the version (u8)
 //!  1 vhost       short name                            long description, list tags, short default queue type (empty: none)
-//!  2 user        short name                            u8 hashing (0 SHA-256, 1 SHA-512), long salt and hash, list tags
+//!  2 user        short name                            u8 hashing (0 SHA-256, 1 SHA-512), long salt and hash, list tags. With
+//!                                                      hashing 0, a salt and hash of 20 bytes is MD5
 //!  3 permission  short vhost, short user               long configure, long write, long read
 //!  4 policy      short vhost, short name               long pattern, short apply-to, i64 priority, table definition
 //!  5 exchange    short vhost, short name               u64 id of its queue of delayed messages (0: none),
 //!                                                      u8 flags (1 auto-delete, 2 internal), short type, table arguments
 //!  6 queue       short vhost, short name               u64 id, u8 flags (1 auto-delete, 2 has created its topic), table arguments
-//!  7 binding     short vhost, short source,            nothing
-//!                short destination, u8 (0 a queue,
+//!  7 binding     short vhost, short source,            u64 rank, by which the bindings are ordered on the hash ring
+//!                short destination, u8 (0 a queue,     (not in version 1)
 //!                1 an exchange), short key,
 //!                table arguments, sorted
 //!  8 position    u64 queue id, i32 partition           i64 next offset in the topic of `x-kafka-topic`, u128 id of that topic
 //!                                                      (not in version 1). `www/sdk/files/positions.js` reads and writes it too
 //!  9 format      nothing                               nothing; it says that the first vhost and user were made
+//! 10 parameter   short vhost, short component,         short author (empty: none), short queue of a shovel's source exchange
+//!                short name. A global one has an       (empty: none), table with the value under the empty name
+//!                empty vhost and component
 //! 16 content     u64 message id, u32 piece             u32 length of the whole value, short exchange, short routing key,
 //!                                                      properties, body. The whole value, with its version, is cut into pieces
 //!                                                      of 512 KiB, numbered from 0
@@ -30,11 +35,12 @@
 //!                                                      u64 group (not in version 1)
 //! ```
 //!
-//! Kinds 1 to 9 are definitions. Each needs only those of lower kinds, so they are applied in the order of their keys. A record
+//! Kinds 1 to 10 are definitions. Each needs only those of lower kinds, so they are applied in the order of their keys. A record
 //! whose vhost, user, exchange, queue or content is missing is left over from a deletion, and is deleted at loading.
 //!
 //! A journal whose `format` has version 2 may also hold paged-out contents, which have no entries, and copies of definitions.
 //! A copy is a position of queue 0, all zeros, followed by the definition's key and value.
+//! With version 3 it may also hold parameters, the exchange types of plugins, MD5 hashes, and patterns that need backtracking.
 //!
 //! A build that adds a kind must also raise the version of `format`. After a `restore`, an unknown kind counts as another program's.
 
@@ -47,15 +53,17 @@ use crate::codec::{
     write_short, write_table,
 };
 use crate::entry::{Entry, QueueId};
+use crate::parameter::{Parameter, ParameterKey};
 use crate::{
     Binding, DeathReason, Destination, ExchangeSpec, LoadError, Message, MessageId, Name, Permission, Policy,
-    QueueSpec, User, VhostSpec,
+    QueueSpec, Table, User, VhostSpec,
 };
 
 const VERSION: u8 = 1;
 const POSITION_VERSION: u8 = 2;
 const JMS_ENTRY_VERSION: u8 = 2;
-const FORMAT_VERSION: u8 = 2;
+const RANKED_BINDING_VERSION: u8 = 2;
+const FORMAT_VERSION: u8 = 3;
 /// The most bytes in the value of a content's record.
 pub(crate) const PIECE_BYTES: usize = 512 << 10;
 
@@ -68,6 +76,7 @@ pub(crate) const QUEUE: u8 = 6;
 const BINDING: u8 = 7;
 const POSITION: u8 = 8;
 pub(crate) const FORMAT: u8 = 9;
+pub(crate) const PARAMETER: u8 = 10;
 const CONTENT: u8 = 16;
 const ENTRY: u8 = 17;
 const COPY_PREFIX: [u8; 13] = [POSITION, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
@@ -104,7 +113,7 @@ pub(crate) enum Key {
 impl Key {
     pub fn read(mut key: &[u8]) -> Result<Self, LoadError> {
         Ok(match key.try_get_u8()? {
-            VHOST..=FORMAT => Self::Definition,
+            VHOST..=PARAMETER => Self::Definition,
             CONTENT => Self::Content(MessageId(read_id(&mut key)?), key.try_get_u32()?),
             ENTRY => Self::Entry(QueueId(read_id(&mut key)?), MessageId(read_id(&mut key)?)),
             kind => return Err(newer(format!("the kind {kind}"))),
@@ -122,13 +131,24 @@ pub(crate) fn is_foreign(key: &Bytes, value: Option<&Bytes>) -> bool {
         _ => true,
     };
     let is_newer = |value: &Bytes| match value.first() {
-        Some(&JMS_ENTRY_VERSION) if matches!(key[0], ENTRY | POSITION | FORMAT) => false,
-        Some(2..VERSIONS) => true,
-        Some(VERSIONS..) => (1..=2).any(|known| is_valid([&[known], &value[1..]].concat().into())),
-        _ => false,
+        Some(VERSIONS..) => {
+            (1..=newest_version(key)).any(|known| is_valid([&[known], &value[1..]].concat().into()))
+        }
+        version => version > Some(&newest_version(key)),
     };
     is_key(key.clone()) != Some(true)
         || value.is_some_and(|value| !is_valid(value.clone()) && !is_newer(value))
+}
+
+/// The newest version of the values with this key. All earlier ones are read too.
+fn newest_version(key: &[u8]) -> u8 {
+    match key.first() {
+        Some(&BINDING) => RANKED_BINDING_VERSION,
+        Some(&POSITION) => POSITION_VERSION,
+        Some(&FORMAT) => FORMAT_VERSION,
+        Some(&ENTRY) => JMS_ENTRY_VERSION,
+        _ => VERSION,
+    }
 }
 
 fn is_key(mut key: Bytes) -> Option<bool> {
@@ -140,7 +160,7 @@ fn is_key(mut key: Bytes) -> Option<bool> {
     let (names, rest) = match kind {
         VHOST | USER => (1, 0),
         PERMISSION..=QUEUE => (2, 0),
-        BINDING => (3, 0),
+        BINDING | PARAMETER => (3, 0),
         POSITION | CONTENT => read_id(&mut key).map(|_| (0, 4)).ok()?,
         ENTRY => (0, 16),
         _ => (0, 0),
@@ -157,7 +177,7 @@ fn is_key(mut key: Bytes) -> Option<bool> {
 
 /// Positions change too often for a copy. Without one, a queue takes its topic's records in again.
 pub(crate) fn needs_copy(key: &[u8]) -> bool {
-    matches!(key.first(), Some(VHOST..=BINDING))
+    matches!(key.first().copied(), Some(VHOST..=BINDING | PARAMETER))
 }
 
 pub(crate) fn copy_key(key: &[u8]) -> Bytes {
@@ -193,14 +213,12 @@ fn read_version(value: &mut impl Buf) -> Result<(), LoadError> {
     }
 }
 
-/// The same for a definition with this key.
-pub(crate) fn read_definition_version(key: &[u8], value: &mut impl Buf) -> Result<(), LoadError> {
-    if let ([POSITION, ..], [POSITION_VERSION, ..]) | ([FORMAT], [FORMAT_VERSION, ..]) = (key, value.chunk())
-    {
-        value.advance(1);
-        return Ok(());
+/// The same for a definition with this key. Returns the version.
+pub(crate) fn read_definition_version(key: &[u8], value: &mut impl Buf) -> Result<u8, LoadError> {
+    match value.try_get_u8()? {
+        version if (VERSION..=newest_version(key)).contains(&version) => Ok(version),
+        version => Err(newer(format!("the format version {version}"))),
     }
-    read_version(value)
 }
 
 pub(crate) fn content_key(message: MessageId, piece: u32) -> [u8; 13] {
@@ -336,9 +354,21 @@ pub(crate) fn format() -> Vec<u8> {
     vec![FORMAT_VERSION]
 }
 
-/// The value of a binding.
-pub(crate) fn nothing() -> Vec<u8> {
+fn nothing() -> Vec<u8> {
     vec![VERSION]
+}
+
+pub(crate) fn binding(rank: Option<u64>) -> Vec<u8> {
+    rank.map_or_else(nothing, |rank| [&[RANKED_BINDING_VERSION][..], &rank.to_be_bytes()].concat())
+}
+
+pub(crate) fn parameter(parameter: &Parameter) -> Vec<u8> {
+    let mut to = nothing();
+    for name in [&parameter.author, &parameter.queue] {
+        write_short(&mut to, name.as_deref().unwrap_or("").as_bytes());
+    }
+    write_table(&mut to, &Table::from_iter([("", parameter.value.clone())]));
+    to
 }
 
 pub(crate) fn vhost(spec: &VhostSpec) -> Vec<u8> {
@@ -408,9 +438,10 @@ pub(crate) enum Definition {
     Policy { vhost: Name, name: Name, policy: Policy },
     Exchange { vhost: Name, name: Name, spec: ExchangeSpec, delayed: QueueId },
     Queue { vhost: Name, name: Name, id: QueueId, spec: QueueSpec, owns_topic: bool },
-    Binding { vhost: Name, source: Name, binding: Binding },
+    Binding { vhost: Name, source: Name, binding: Binding, rank: Option<u64> },
     Position { queue: QueueId, partition: i32, offset: i64, topic_id: u128 },
     Format,
+    Parameter { key: ParameterKey, parameter: Parameter },
 }
 
 impl Definition {
@@ -433,7 +464,7 @@ impl Definition {
     }
 
     fn read_from(key: &mut Bytes, value: &mut Bytes) -> Result<Self, LoadError> {
-        read_definition_version(key, value)?;
+        let version = read_definition_version(key, value)?;
         Ok(match key.try_get_u8()? {
             VHOST => {
                 let (description, tags, kind) = (long(value)?, list(value)?, short(value)?);
@@ -476,7 +507,8 @@ impl Definition {
                     Destination::Exchange(name)
                 };
                 let binding = Binding { destination, key: read_short(key)?, arguments: read_table(key)? };
-                Self::Binding { vhost, source, binding }
+                let rank = (version == RANKED_BINDING_VERSION).then(|| read_id(value)).transpose()?;
+                Self::Binding { vhost, source, binding, rank }
             }
             POSITION => Self::Position {
                 queue: QueueId(read_id(key)?),
@@ -484,6 +516,13 @@ impl Definition {
                 offset: value.try_get_i64()?,
                 topic_id: if value.is_empty() { 0 } else { value.try_get_u128()? },
             },
+            PARAMETER => {
+                let [author, queue] =
+                    [short(value)?, short(value)?].map(|name| Some(name).filter(|it| !it.is_empty()));
+                let value = read_table(value)?.remove("").ok_or(DecodeError::Cut)?;
+                let key = [short(key)?, short(key)?, short(key)?];
+                Self::Parameter { key, parameter: Parameter { value, author, queue } }
+            }
             _ => Self::Format,
         })
     }

@@ -146,7 +146,7 @@ testMore('a file that lacks a part, or differs from its manifest, is refused, al
     [first({ records: 4 }), /records: .* t: 4 ≠ 3/],
     [first({ bytes: 1 }), /bytes: .* t: 1 ≠ \d+/],
     [(manifest) => manifest.topics[0].partitions.pop(), /partitions: .* t: 1 ≠ 2/],
-    [(manifest) => Object.assign(manifest, { version: 6, news: true }), /version: made by a newer version/],
+    [(manifest) => Object.assign(manifest, { version: 7, news: true }), /version: made by a newer version/],
     ...[0, '3', null, 1.5].map((version) => [
       (manifest) => (manifest.version = version),
       /version: missing or invalid/,

@@ -13,8 +13,8 @@
 // type: `consumer`, or `share` for a share group. An unknown field is an error that names its place.
 //
 // Version 4 also has "positions": [{ "queue": 7, "topic": "orders", "partition": 0, "offset": 7 }] (positions.js).
-// Version 5 has the same fields, and a journal of queues that may have version 2. A file without a journal is written as
-// version 3, which more releases read.
+// Versions 5 and 6 have the same fields, and a journal of queues that may have version 2 or 3. A file without a journal is
+// written as version 3, which more releases read.
 //
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
@@ -22,7 +22,7 @@ import { JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
 import { CHECKPOINT, directoryOf } from './segments.js'
 
 const FORMAT = 'tabmq cluster'
-const VERSION = 5
+const VERSION = 6
 const MANIFEST = 'manifest.json'
 const MANIFEST_BYTES_MAX = 64e6
 const FOLDER = 'topics/'

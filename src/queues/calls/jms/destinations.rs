@@ -102,8 +102,8 @@ impl Queues {
         if let Some(topic) = address.virtual_topic() {
             let destination = Destination::Queue(address.name.clone());
             let binding = Binding { destination, key: topic.binding_key(), arguments: Table::default() };
-            self.store.define(record::binding_key(VHOST, &topic.exchange(), &binding), record::nothing());
-            self.insert_binding(VHOST, topic.exchange(), binding);
+            self.store.define(record::binding_key(VHOST, &topic.exchange(), &binding), record::binding(None));
+            self.insert_binding(VHOST, topic.exchange(), binding, None);
         }
     }
 

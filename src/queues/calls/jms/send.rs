@@ -84,9 +84,7 @@ impl Queues {
         (message.exchange, message.routing_key) =
             (topic.exchange(), Bytes::copy_from_slice(topic.name.as_bytes()));
         let route = match only {
-            Some(name) => {
-                Route { queues: Vec::from_iter(vhost.queues.get(name).copied()), exchanges: Vec::new() }
-            }
+            Some(name) => Route::to(vhost.queues.get(name).copied()),
             None => vhost.route(&message.exchange, &message, true, self.trace.is_watched()),
         };
         if !route.queues.is_empty() {
@@ -174,7 +172,7 @@ impl Queues {
 
     fn place_job(&mut self, scheduler: QueueId, job: &Message, origin: Origin) -> Placed {
         let due = fields::integer(job, fields::DUE).map(|ms| Instant(ms as u64));
-        let route = Route { queues: vec![scheduler], exchanges: Vec::new() };
+        let route = Route::to(Some(scheduler));
         self.place(&VHOST.into(), job, route, Origin { due, ..origin })
     }
 

@@ -37,12 +37,12 @@ fn the_records_are_those_of_format_1_except_for_the_version() {
     let hex = |bytes: &Bytes| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
     let lines =
         h.log.records.values().map(|it| format!("{} {}", hex(&it.key), hex(it.value.as_ref().unwrap())));
-    let expected = include_str!("format-1.txt").replace("\n09 01\n", "\n09 02\n");
+    let expected = include_str!("format-1.txt").replace("\n09 01\n", "\n09 03\n");
     assert_eq!(Vec::from_iter(lines).join("\n"), expected.trim_end());
 }
 
 #[test]
-fn a_journal_of_format_1_gets_version_2_before_any_other_record() {
+fn a_journal_of_format_1_gets_the_newest_version_before_any_other_record() {
     let bytes = |hex: &str| -> Bytes {
         (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect()
     };
@@ -54,7 +54,7 @@ fn a_journal_of_format_1_gets_version_2_before_any_other_record() {
     h.maintain();
     h.flush();
     let Record { key, value } = &h.log.records[&end];
-    assert_eq!((key, value), (&bytes("09"), &Some(bytes("02"))));
+    assert_eq!((key, value), (&bytes("09"), &Some(bytes("03"))));
     h.restart();
     assert_eq!(h.bodies("q"), "hi*");
 }
@@ -65,6 +65,9 @@ fn a_newer_or_damaged_record_is_refused_and_none_panics() {
     h.declare_x("x", "topic", &[]);
     h.bind(A, "x", to_queue("q", "k")).unwrap();
     h.put_policy("/", "p", Policy::new("q", "all", 0, table(&[("expires", int(9))])).unwrap()).unwrap();
+    h.declare_x("ring", "x-consistent-hash", &[]);
+    h.bind(A, "ring", to_queue("q", "1")).unwrap();
+    h.put_parameter("/", "other", "p", int(1), Author::default()).unwrap();
     h.flush();
     let load = |changed: i64, record: Record| {
         let mut queues = Queues::new(START, Options { seed: 0, cache_bytes: 1 << 20 });
@@ -79,7 +82,7 @@ fn a_newer_or_damaged_record_is_refused_and_none_panics() {
             Bytes::from([&bytes[..at], &[byte], &bytes[at + 1..]].concat())
         };
         let refusal = |key, value| load(offset, Record { key, value: Some(value) }).unwrap_err().0;
-        assert!(refusal(key.clone(), changed(&value, 0, 3)).contains("the format version 3"));
+        assert!(refusal(key.clone(), changed(&value, 0, 4)).contains("the format version 4"));
         assert!(refusal(changed(key, 0, 99), value.clone()).contains("the kind 99"));
         for at in 0..value.len().min(60) {
             assert!(refusal(key.clone(), value.slice(..at)).contains("damaged"));

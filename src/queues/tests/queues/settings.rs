@@ -34,7 +34,7 @@ fn run(list: &str) -> (String, String) {
     h.declare("work", &of("queue:"));
     h.declare("other", &[]);
     h.declare_x("work", of("kind:").first().map_or("direct", |(kind, _)| kind), &of("exchange:"));
-    h.bind(A, "work", Binding { arguments: table(&of("binding:")), ..to_queue("other", "bound") }).unwrap();
+    h.bind(A, "work", Binding { arguments: table(&of("binding:")), ..to_queue("other", "1") }).unwrap();
     h.bind(A, "amq.fanout", to_queue("other", "")).unwrap();
     h.put(message("work", "stray", "stray"));
     let messages = [
@@ -79,12 +79,32 @@ fn run(list: &str) -> (String, String) {
     );
     h.wait(1000);
     seen += &h.seen();
+    if !of("kind:").is_empty() {
+        seen += &format!("late({})", bind_late(&mut h));
+    }
     while let Some(request) = h.pop_topic_request() {
         if matches!(request, TopicRequest::Create { .. } | TopicRequest::Open { .. }) {
             seen += &format!("{request:?}").replace('"', "");
         }
     }
     (seen, h.warnings().concat())
+}
+
+/// What a queue gets that is bound to the exchange now, of eight messages that differ only in a header and in their id.
+fn bind_late(h: &mut Harness) -> String {
+    h.put(message("work", "", "early"));
+    h.declare("late", &[]);
+    h.bind(A, "work", to_queue("late", "1")).unwrap();
+    let replayed = h.purge(A, "late").unwrap();
+    for id in ["a", "b", "c", "d", "e", "f", "g", "h"] {
+        h.put(with(with_headers(message("work", "", ""), &[("id", text(id))]), |it| {
+            it.message_id = Some(id.into())
+        }));
+    }
+    format!(
+        "{replayed} replayed, {}",
+        if (1..8).contains(&h.counts("late").0) { "some" } else { "all or none" }
+    )
 }
 
 const QUORUM: &str = "x-queue-type=quorum";
@@ -124,6 +144,9 @@ const EFFECTS: &[(&str, &str, &str)] = &[
         "kind:x-delayed-message= exchange:x-delayed-type=direct",
         "other(stray)",
     ),
+    ("exchange:hash-header=id", "kind:x-consistent-hash=", "some)"),
+    ("exchange:hash-property=message_id", "kind:x-consistent-hash=", "some)"),
+    ("exchange:x-recent-history-length=1", "kind:x-recent-history=", "late(1 replayed"),
     ("binding:arguments=1", "kind:headers=", "other()"),
     ("consumer:x-priority=1", "", "consumed(B:d B:e)"),
     ("consumer:x-stream-offset=first", STREAM, "from: First"),
@@ -223,7 +246,9 @@ fn a_setting_that_is_unknown_or_cannot_work_here_warns() {
         ("x-jms-selector=1", "", "string"),
         ("stream-max-segment-size-bytes=5", STREAM, "1 MiB"),
         ("exchange:x-delayed-type=topic", "", "needs"),
-        ("binding:arguments=1", "", "headers exchange"),
+        ("exchange:hash-header=id", "kind:x-random=", "needs"),
+        ("exchange:x-recent-history-length=1", "", "needs"),
+        ("binding:arguments=1", "", "`headers`"),
         ("consumer:x-priority=1", "x-single-active-consumer=true", "oldest"),
         ("consumer:x-stream-filter=1", STREAM, "string"),
         ("consumer:x-stream-match-unfiltered=yes", STREAM, "boolean"),

@@ -1,0 +1,170 @@
+//! Moving a shovel's messages: it takes its sessions' outputs, publishes when no other output is left, and acknowledges.
+
+use tabmq_base::time::{Duration, Instant};
+
+use super::checks::{not_found, queue_named};
+use super::dispatch::ROUTED_ON_BYTES;
+use crate::shovel::{AckMode, Hold, Phase, Shovel, ShovelId};
+use crate::{DeliveryId, Error, Message, Outcome, Output, Queues, Value};
+
+/// The most copies that all shovels make at one time of the clock. The rest follows when it has moved, so that a cycle of
+/// shovels leaves other clients their turns.
+const WORK_MAX: usize = 1024;
+/// The most messages of one shovel's turn, and what a start counts as.
+const TURN: usize = 64;
+/// Shovels wait while this many bytes are not written. It is below the limit at which clients wait, so they don't starve.
+const UNWRITTEN_BYTES_MAX: usize = 4 << 20;
+/// A shovel takes no more deliveries while this many bytes of bodies wait in it.
+const WAITING_BYTES_MAX: usize = 1 << 20;
+/// How long a shovel waits before it offers a refused message again.
+const RETRY: Duration = Duration::from_secs(1);
+/// For the header `x-shovelled`, unless the global parameter `cluster_name` is set.
+const CLUSTER_NAME: &str = "tabmq";
+
+impl Queues {
+    /// Takes an output of one of a shovel's connections.
+    pub(super) fn shovel_output(&mut self, id: ShovelId, output: Output) {
+        let now = self.now;
+        let Some(transfer) = self.shovels.transfer(id) else { return };
+        match output {
+            Output::Delivery(_, delivery) => {
+                transfer.wait(delivery.id.map_or(0, |id| id.0), delivery);
+                self.shovels.activate(id);
+                self.throttle_shovel(id);
+            }
+            Output::Confirm { ticket, accepted, .. } => match transfer.unconfirmed.remove(&ticket) {
+                Some(_) if accepted => self.acknowledge_shovelled(id, ticket),
+                // It is kept, since a requeue would spin and count towards a delivery limit.
+                Some(delivery) => {
+                    transfer.wait(ticket, delivery);
+                    transfer.hold = Some(Hold { until: now + RETRY, full: None });
+                    self.shovels.activate(id);
+                }
+                None => {}
+            },
+            Output::Cancelled(..) => self.terminate_shovel(id, "its source queue was deleted".into()),
+            Output::Failed(_, Error { text: reason, .. }) | Output::Evicted { reason, .. } => {
+                self.terminate_shovel(id, reason);
+            }
+            Output::Barrier(_) => {}
+        }
+    }
+
+    /// Gives each shovel that is due a turn. True if there was one.
+    pub(super) fn run_shovels(&mut self) -> bool {
+        let before = self.shovels.work;
+        for _ in 0..self.shovels.active.len() {
+            let Some(id) = self.shovels.active.pop_front_if(|_| self.shovels.work < WORK_MAX) else { break };
+            if let Err(error) = self.run_shovel(id) {
+                self.shovels.work += 1;
+                self.terminate_shovel(id, error.text);
+            }
+            let Some(shovel) = self.shovels.all.get_mut(&id) else { continue };
+            shovel.is_active =
+                !matches!(&shovel.phase, Phase::Running(transfer) if transfer.waiting.is_empty());
+            self.shovels.active.extend(shovel.is_active.then_some(id));
+        }
+        self.shovels.work > before
+    }
+
+    /// When a shovel is due next.
+    pub(super) fn shovel_deadline(&self) -> Option<Instant> {
+        let due = self.shovels.active.iter().filter_map(|id| self.due_at(self.shovels.all.get(id)?)).min()?;
+        Some(due.max(self.now + Duration::from_millis((self.shovels.work >= WORK_MAX).into())))
+    }
+
+    pub(super) fn are_publishers_blocked(&self) -> bool {
+        self.jms.are_repetitions_blocked || self.store.is_disk_full()
+    }
+
+    /// `None` while it waits for something other than time.
+    fn due_at(&self, shovel: &Shovel) -> Option<Instant> {
+        match &shovel.phase {
+            // Until the topics are listed, a shovel could declare a queue that hides one.
+            _ if self.shovels.are_paused || self.topics.is_listing => None,
+            Phase::Starting => Some(self.now),
+            Phase::Terminated(_) => Some(shovel.since + shovel.spec.reconnect_delay?),
+            Phase::Running(transfer) => {
+                let unwritten = self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
+                transfer
+                    .next()
+                    .filter(|_| unwritten <= UNWRITTEN_BYTES_MAX && !self.are_publishers_blocked())?;
+                let is_full =
+                    |(queue, bytes)| self.queues.get(&queue).is_some_and(|queue| queue.refuses(bytes));
+                Some(
+                    transfer
+                        .hold
+                        .filter(|hold| hold.full.is_none_or(is_full))
+                        .map_or(self.now, |hold| hold.until),
+                )
+            }
+        }
+    }
+
+    fn run_shovel(&mut self, id: ShovelId) -> Result<(), Error> {
+        let end = self.shovels.work + TURN;
+        while self.shovels.work < end
+            && let Some(shovel) = self.shovels.all.get(&id)
+            && self.due_at(shovel).is_some_and(|at| at <= self.now)
+        {
+            let Phase::Running(transfer) = &shovel.phase else {
+                self.shovels.work += TURN;
+                return self.start_shovel(id);
+            };
+            let Some(delivery) = transfer.next() else { break };
+            let spec = &shovel.spec;
+            // The default exchange would drop the message.
+            if let Some(name) =
+                spec.queue.as_ref().filter(|name| self.lookup(&spec.to.uri().vhost, name).is_none())
+            {
+                return Err(not_found(queue_named(&spec.to.uri().vhost, name)));
+            }
+            let cluster = spec.adds_forward_headers.then(|| self.parameter("", "", "cluster_name")).flatten();
+            let cluster = cluster.and_then(Value::as_str).map_or(CLUSTER_NAME, |json| json.trim_matches('"'));
+            self.forward(id, shovel.outgoing(delivery, self.now, cluster), spec.ack_mode)?;
+        }
+        self.throttle_shovel(id);
+        Ok(())
+    }
+
+    /// Publishes the next message. With confirms it waits until all queues of its route have room, since each refused attempt
+    /// would leave copies in the others.
+    fn forward(&mut self, id: ShovelId, message: Message, mode: AckMode) -> Result<(), Error> {
+        let ([_, session], bytes) = (id.sessions(), message.body.len());
+        let route = self.scope(session)?.1.route(&message.exchange, &message, false, false).queues;
+        self.shovels.work += route.len().max(1) + bytes / ROUTED_ON_BYTES;
+        let full = route.into_iter().find(|queue| {
+            mode == AckMode::OnConfirm
+                && self.queues.get(queue).is_some_and(|queue| queue.topic().is_none() && queue.refuses(bytes))
+        });
+        let Some(transfer) = self.shovels.transfer(id) else { return Ok(()) };
+        transfer.hold = full.map(|queue| Hold { until: self.now + RETRY, full: Some((queue, bytes)) });
+        let Some((ticket, delivery)) = full.is_none().then(|| transfer.take_next()).flatten() else {
+            return Ok(());
+        };
+        if mode == AckMode::OnConfirm {
+            transfer.unconfirmed.insert(ticket, delivery);
+            self.publish(session, message, Some(ticket))?;
+        } else {
+            self.publish(session, message, None)?;
+            self.acknowledge_shovelled(id, ticket);
+        }
+        Ok(())
+    }
+
+    fn acknowledge_shovelled(&mut self, id: ShovelId, ticket: u64) {
+        self.settle(id.sessions()[0], &[DeliveryId(ticket)], Outcome::Ack);
+        let Some(transfer) = self.shovels.transfer(id) else { return };
+        transfer.forwarded += 1;
+        transfer.remaining = transfer.remaining.map(|remaining| remaining.saturating_sub(1));
+        if transfer.remaining == Some(0) {
+            self.finish_shovel(id);
+        }
+    }
+
+    fn throttle_shovel(&mut self, id: ShovelId) {
+        if let Some(has_room) = self.shovels.transfer(id).map(|it| it.waiting_bytes < WAITING_BYTES_MAX) {
+            self.set_writable(id.sessions()[0].connection, has_room);
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! The latest messages of an `x-recent-history` exchange. Only memory has them.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use crate::Message;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Remembered {
+    pub message: Arc<Message>,
+    /// About what it takes in memory.
+    pub bytes: usize,
+    /// Its `CC` and `BCC` count no more.
+    pub has_one_key: bool,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct History {
+    length: usize,
+    /// Oldest first.
+    pub messages: VecDeque<Remembered>,
+    pub bytes: usize,
+}
+
+impl History {
+    pub fn new(length: usize) -> Self {
+        Self { length, messages: VecDeque::new(), bytes: 0 }
+    }
+
+    /// Adds a message, and forgets the oldest beyond the length or `bytes_max`. False if `bytes_max` has cost one.
+    pub fn push(&mut self, message: Remembered, bytes_max: usize) -> bool {
+        self.bytes += message.bytes;
+        self.messages.push_back(message);
+        let length = self.messages.len().min(self.length);
+        while (self.messages.len() > length || self.bytes > bytes_max)
+            && let Some(oldest) = self.messages.pop_front()
+        {
+            self.bytes -= oldest.bytes;
+        }
+        self.messages.len() == length
+    }
+}

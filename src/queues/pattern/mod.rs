@@ -1,0 +1,233 @@
+//! The regular expressions of policies and permissions.
+
+mod backtrack;
+mod syntax;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use regex_lite::{Regex, RegexBuilder};
+
+pub(crate) use backtrack::STEPS_MAX;
+use backtrack::{GaveUp, Program};
+
+/// The most bytes of a compiled expression.
+const COMPILED_BYTES_MAX: usize = 1 << 20;
+
+/// An expression that is searched in a name.
+#[derive(Debug, Clone)]
+pub struct Pattern {
+    text: String,
+    matcher: Matcher,
+}
+
+#[derive(Debug, Clone)]
+enum Matcher {
+    /// For most expressions, also with lookaheads at the beginning, as in `^(?!amq\.)`. It takes linear time.
+    Linear {
+        /// What each name that matches contains. Looking for it is much quicker than the expression.
+        literal: String,
+        /// Each expression, and whether it must match or must not.
+        parts: Vec<(Regex, bool)>,
+    },
+    /// For other lookaround, back references and atomic groups. At its step limit it finds no match.
+    Backtracking { program: Program, has_given_up: Arc<AtomicBool> },
+}
+
+impl Pattern {
+    /// Compiles an expression. The error says what is wrong with it.
+    pub fn new(text: &str) -> Result<Self, String> {
+        let backtracking = || {
+            Program::new(text).map(|program| Matcher::Backtracking { program, has_given_up: Arc::default() })
+        };
+        // regex-lite would read a possessive quantifier as two.
+        let is_possessive = ["*+", "++", "?+", "}+"].iter().any(|quantifier| text.contains(quantifier));
+        let matcher = if is_possessive {
+            backtracking().or_else(|why| linear(text).ok_or(why))
+        } else {
+            linear(text).map_or_else(backtracking, Ok)
+        };
+        let matcher = matcher.map_err(|why| format!("invalid regular expression '{text}': {why}"))?;
+        Ok(Self { text: text.to_owned(), matcher })
+    }
+
+    /// The expression as it was given.
+    pub fn as_str(&self) -> &str {
+        &self.text
+    }
+
+    /// True if the expression is found in this name.
+    pub fn matches(&self, name: &str) -> bool {
+        match &self.matcher {
+            Matcher::Linear { literal, parts } => {
+                name.contains(literal.as_str())
+                    && parts.iter().all(|(part, is_wanted)| part.is_match(name) == *is_wanted)
+            }
+            Matcher::Backtracking { program, has_given_up } => {
+                program.search(name).unwrap_or_else(|GaveUp| {
+                    has_given_up.store(true, Ordering::Relaxed);
+                    false
+                })
+            }
+        }
+    }
+
+    /// True if a search has reached the step limit since the last call.
+    pub fn take_given_up(&self) -> bool {
+        matches!(&self.matcher, Matcher::Backtracking { has_given_up, .. } if has_given_up.swap(false, Ordering::Relaxed))
+    }
+}
+
+fn linear(text: &str) -> Option<Matcher> {
+    let compile = |part: &str| RegexBuilder::new(part).size_limit(COMPILED_BYTES_MAX).build().ok();
+    let mut parts = Vec::new();
+    let mut rest = text.to_owned();
+    while let Some((ahead, is_wanted, after)) = lookahead(&rest) {
+        parts.push((compile(&format!("^(?:{ahead})"))?, is_wanted));
+        rest = format!("^{after}");
+    }
+    parts.push((compile(&rest)?, true));
+    Some(Matcher::Linear { literal: literal(text), parts })
+}
+
+impl PartialEq for Pattern {
+    fn eq(&self, other: &Self) -> bool {
+        self.text == other.text
+    }
+}
+
+impl Eq for Pattern {}
+
+/// The plain characters with which an expression without alternatives begins.
+fn literal(text: &str) -> String {
+    let mut literal = String::new();
+    let mut characters = text.strip_prefix('^').unwrap_or(text).chars();
+    while let Some(character) = characters.next() {
+        match character {
+            '\\' if characters.next() == Some('.') => literal.push('.'),
+            'a'..='z' | 'A'..='Z' | '0'..='9' | '-' | '_' | ':' | '/' => literal.push(character),
+            _ => {
+                // A repetition may leave the last one out, also one that follows a `+` or flags.
+                if !matches!(character, '$' | '.') {
+                    literal.pop();
+                }
+                break;
+            }
+        }
+    }
+    if text.contains('|') { String::new() } else { literal }
+}
+
+/// Splits `^(?!ahead)after` or `^(?=ahead)after`, unless an alternative follows to which the lookahead would not apply.
+fn lookahead(text: &str) -> Option<(&str, bool, &str)> {
+    let inner = text.strip_prefix("^(?!").or(text.strip_prefix("^(?="))?;
+    let (mut depth, mut is_in_class, mut end) = (1, false, None);
+    let mut characters = inner.char_indices();
+    while let Some((at, character)) = characters.next() {
+        match character {
+            '\\' => drop(characters.next()),
+            '[' | ']' => is_in_class = character == '[',
+            _ if is_in_class => {}
+            '(' => depth += 1,
+            ')' => depth -= 1,
+            '|' if depth == 0 => return None,
+            _ => {}
+        }
+        end = end.or((depth == 0).then_some(at));
+    }
+    Some((inner.get(..end?)?, text.starts_with("^(?="), inner.get(end? + 1..)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn an_expression_is_searched_in_the_name() {
+        for (pattern, name, expected) in [
+            ("der", "orders", true),
+            ("^der", "orders", false),
+            ("^ox?r", "orders", true),
+            ("ox{0}r", "orders", true),
+            ("ox+?r|s", "orders", true),
+            (r"^a\.*\d", "a1", true),
+            (r"^a\.b$", "a.b", true),
+            ("o(?i)R", "orders", true),
+            (r"^(?!amq\.).*", "amq.gen-1", false),
+            (r"^(?!amq\.).*", "amqp", true),
+            (r"^(?!(a|b)[)])(?=.*z$)[a-c]", "c)z", true),
+            (r"^(?!(a|b)[)])(?=.*z$)[a-c]", "b)z", false),
+            (r"^(?!(a|b)[)])(?=.*z$)[a-c]", "c)y", false),
+        ] {
+            assert_eq!(Pattern::new(pattern).unwrap().matches(name), expected, "{pattern} {name}");
+        }
+    }
+
+    #[test]
+    fn what_can_not_be_matched_is_refused() {
+        let deep = "(?=".repeat(2000) + &")".repeat(2000);
+        for pattern in [
+            "(",
+            "*",
+            "a(?!b))",
+            "^(?!a",
+            r"(a)\2",
+            "(a)(?1)",
+            "[b-a]",
+            "((a{100}){100}){100}",
+            "((?=){9999}){9999}",
+            &deep,
+        ] {
+            assert!(Pattern::new(pattern).unwrap_err().contains(pattern));
+        }
+    }
+
+    #[test]
+    fn the_rest_of_pcre_matches_as_in_erlang() {
+        for line in include_str!("erlang-answers.txt").lines() {
+            let [pattern, name, expected] = Vec::from_iter(line.split('\t'))[..] else { panic!("{line}") };
+            assert_eq!(Pattern::new(pattern).unwrap().matches(name).to_string(), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn usual_patterns_stay_below_the_step_limit_with_the_longest_name() {
+        let name = "q".repeat(251) + ".dlq";
+        for (text, gives_up) in [(r".*(?<!\.dlq)$", false), ("^((?!dlq).)*$", false), ("(q|q)*(?<!q)x", true)]
+        {
+            let pattern = Pattern::new(text).unwrap();
+            assert_eq!((pattern.matches(&name), pattern.take_given_up()), (false, gives_up), "{text}");
+        }
+    }
+
+    fn expression() -> impl Strategy<Value = String> {
+        let atom = prop::sample::select(vec!["a", "B", ".", "", "[^a]", r"[\dB-]", r"\W", "^", "$", r"\b"]);
+        atom.prop_map(String::from).prop_recursive(4, 16, 2, |inner| {
+            let quantifier = prop::sample::select(vec!["*", "+", "?", "*?", "{2}", "{0,2}", "{2,}"]);
+            prop_oneof![
+                (inner.clone(), inner.clone()).prop_map(|(a, b)| a + &b),
+                (inner.clone(), inner.clone()).prop_map(|(a, b)| format!("({a}|{b})")),
+                inner.clone().prop_map(|a| format!("(?i:{a})")),
+                (inner, quantifier).prop_map(|(a, quantifier)| format!("(?:{a}){quantifier}")),
+            ]
+        })
+    }
+
+    proptest! {
+        #[test]
+        fn backtracking_finds_what_the_linear_matcher_finds(text in expression(), name in "[abAB1-]{0,5}") {
+            if let Ok(is_found) = Program::new(&text).unwrap().search(&name) {
+                prop_assert_eq!(is_found, Regex::new(&text).unwrap().is_match(&name));
+            }
+        }
+
+        #[test]
+        fn no_text_panics(text in r"[\\()\[\]{}?*+|^$<>=!:,#'PQEkgx01aé-]{0,12}") {
+            if let Ok(program) = Program::new(&text) {
+                let _ = program.search("a1é");
+            }
+        }
+    }
+}
