@@ -7,9 +7,11 @@
 pub mod amqp_connection;
 pub mod amqp_frames;
 pub mod batches;
+pub mod client_login;
 pub mod frames;
 pub mod import;
 mod jms_connection;
+pub mod logins;
 pub mod openwire_connection;
 pub mod recovery;
 pub mod requests;

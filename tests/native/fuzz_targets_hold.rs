@@ -65,6 +65,23 @@ fn a_broker_survives_any_requests_about_transactions_and_groups() {
 }
 
 #[test]
+fn a_broker_serves_nothing_without_a_valid_login() {
+    let valid = bodies::logins::valid_seeds();
+    for seed in bodies::logins::seeds() {
+        assert_eq!(bodies::logins::is_served(&seed), valid.contains(&seed), "{seed:?}");
+    }
+    drive("logins", bodies::logins::run, bodies::logins::seeds(), 1000);
+}
+
+#[test]
+fn a_client_trusts_no_broker_without_the_right_signature() {
+    for seed in bodies::client_login::seeds() {
+        assert!(bodies::client_login::is_logged_in(&seed), "the fuzzer begins with valid conversations");
+    }
+    drive("client_login", bodies::client_login::run, bodies::client_login::seeds(), 3000);
+}
+
+#[test]
 fn amqp_frames_and_tables_are_read_or_refused() {
     drive("amqp_frames", bodies::amqp_frames::run, bodies::amqp_frames::seeds(), 6000);
 }
@@ -117,8 +134,10 @@ fn seeds_are_written() {
         ("amqp_connection", bodies::amqp_connection::seeds()),
         ("amqp_frames", bodies::amqp_frames::seeds()),
         ("batches", bodies::batches::seeds()),
+        ("client_login", bodies::client_login::seeds()),
         ("frames", bodies::frames::seeds()),
         ("import", bodies::import::seeds()),
+        ("logins", bodies::logins::seeds()),
         ("openwire_connection", bodies::openwire_connection::seeds()),
         ("selectors", bodies::selectors::seeds()),
         ("stomp_connection", bodies::stomp_connection::seeds()),
