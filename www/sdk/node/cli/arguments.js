@@ -18,6 +18,7 @@ export const FOR_QUEUES = /** @type {const} */ ({
   'management-port': { type: 'string' },
   'stomp-port': { type: 'string' },
   'stomp-ws-port': { type: 'string' },
+  'stomp-dialect': { type: 'string' },
   'openwire-port': { type: 'string' },
 })
 
@@ -26,6 +27,9 @@ export function refuse(sentence, code) {
   console.error(`tabmq: ${sentence}`)
   process.exit(code)
 }
+
+/** Text from a file must not move the terminal's cursor, or begin a line of its own. @param {string} text */
+export const printable = (text) => text.replace(/\p{Cc}/gu, '\ufffd')
 
 /** The time that a command gets to close its connections, in ms. */
 const CLOSE_WAIT_MS = 5000
@@ -59,15 +63,22 @@ export function portOf(text, option, help) {
 }
 
 /**
- * The ports of FOR_QUEUES that were given.
+ * The flags of FOR_QUEUES that were given.
  * @param {Record<string, unknown>} values @param {string} help as in `portOf`
+ * @param {boolean} [hasStomp] true if a STOMP port opens without a flag
  */
-export function queuePortsOf(values, help) {
-  /** @type {import('../ports/queues/queue-ports.js').PortNumbers} */ const ports = {}
+export function queuePortsOf(values, help, hasStomp) {
+  /** @type {Omit<import('../ports/queues/queue-ports.js').Service, 'users' | 'tls'>} */ const ports = {}
   for (const name of PORT_NAMES) {
     const option = flagOf(`${name}Port`).slice(2)
     if (option in values) ports[`${name}Port`] = portOf(String(values[option]), option, help)
   }
+  const dialect = values['stomp-dialect']
+  if (dialect === undefined) return ports
+  if (dialect !== 'activemq' && dialect !== 'rabbitmq')
+    refuse(`--stomp-dialect: must be activemq or rabbitmq. See ${help} --help`, 2)
+  if (hasStomp || 'stompPort' in ports || 'stompWsPort' in ports) ports.stompDialect = dialect
+  else console.warn('tabmq: --stomp-dialect has no effect without --stomp-port or --stomp-ws-port')
   return ports
 }
 

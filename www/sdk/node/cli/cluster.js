@@ -2,140 +2,34 @@
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
 import { JOURNAL_TOPIC, NAMES_IN_FILES, isOfStorage, placeAt } from '../../base/index.js'
-import { publishedPort } from '../ports/kafka/advertised.js'
+import { FROM_COMMAND } from '../ports/kafka/index.js'
 import {
-  FOR_PAGES,
-  FOR_QUEUES,
   endWhenAsked,
   flagOf,
   number,
   portOf,
+  printable,
   printQueueUrls,
   queueHint,
   queuePortsOf,
   read,
   refuse,
 } from './arguments.js'
+import { FOR_BROKERS, HELP, OPTIONS } from './cluster-flags.js'
+import { readPlan } from './config-files.js'
+import { hasPorts, queueServicesOf } from './queue-services.js'
 import { readDefinitions, refuseOpenGuest, startQueues } from './queues.js'
-import { configOf, contentsOf, securityOf, warnOfFewBrokers, warnOfKeptSettings } from './settings.js'
-import { configNamed } from '../config/configs.js'
+import { configFlagsOf, contentsOf, listenersOf, securityOf, warnOfFewBrokers, warnOfKeptSettings } from './settings.js'
+import { listenerLines, serviceLines } from './summary.js'
+import { configNamed } from '../config/config-names.js'
 import { openControlPort } from './control/port.js'
 import { controlRoutes } from './control/routes.js'
 import { isLoopback } from '../ports/hosts.js'
 import { saslOf } from './login-flags.js'
 import { openQueuePorts } from '../ports/queues/queue-ports.js'
 
-const HELP = `A Kafka-compatible cluster on this machine. Without --data-dir its data is in memory, and ends with it.
-
-    npx tabmq [options]
-
-    --brokers N        how many brokers, 1 to 9 (default 1)
-    --port P           the port of the first broker; the others get the next ones (default 9092; 0: free ports)
-    --host ADDRESS     the address to listen on (default 127.0.0.1, which only this machine reaches)
-    --profile NAME     kafka (default): Kafka's defaults; lab: short timeouts
-    --config K=V       a config of all brokers, with Kafka's name; can be repeated. A new topic has one replica, unless you
-                       set default.replication.factor=3
-    --config-file FILE the same from a server.properties, or from the KAFKA_... lines of a compose file; can be repeated
-    --unset-config NAME
-                       removes a config that the data folder has kept from an earlier start; can be repeated
-    --topic NAME[:PARTITIONS[:REPLICAS]]
-                       a topic that is there from the start, such as orders:3; can be repeated
-    --data-dir DIR     keeps the data in this folder
-    --memory-bytes N   without --data-dir, a broker refuses records when it stores so many bytes
-    --advertise HOST[:PORT]
-                       the address that clients are given, for those in a container or behind a proxy; once, or once for
-                       each broker
-    --user NAME:PASSWORD
-                       all ports ask for a login, Kafka's with SASL PLAIN or SCRAM; can be repeated
-    --tls-cert FILE    all ports speak TLS, with this certificate (PEM)
-    --tls-key FILE     and this key
-    --control-port P   an HTTP API for tests: reset, snapshots, crashes and errors on demand; only this machine reaches it
-    --ui               serves a page with your app's traffic, and the cluster's topics and queues
-    --load FILE        begins with the topics, groups and queues of a snapshot, or of a cluster that the page has exported
-    --version          prints the version
-    --help             prints this
-
-For RabbitMQ's clients, as guest with the password guest unless there is --user:
-
-    --amqp-port P      the port for AMQP 0-9-1, such as 5672
-    --management-port P
-                       the port of the management API, such as 15672; only this machine reaches it
-    --definitions FILE begins with the exchanges, queues, bindings, users and policies of RabbitMQ's definitions.json
-    --journal ADDRESS  starts no brokers, and stores the queues in the Kafka cluster at HOST:PORT[,HOST:PORT]
-                       (with these two, --amqp-port is 5672 by default)
-    --journal-tls      connects to that cluster with TLS
-    --journal-user NAME[:PASSWORD]
-                       logs in there. Without PASSWORD, it is read from the environment variable TABMQ_JOURNAL_PASSWORD
-    --journal-mechanism NAME
-                       of that login: plain, scram-sha-256 (default) or scram-sha-512
-
-For ActiveMQ's clients, on the same queues, and without a password unless there is --user:
-
-    --stomp-port P     the port for STOMP 1.0 to 1.2, such as 61613
-    --stomp-ws-port P  the port for STOMP over WebSocket, such as 61614
-    --openwire-port P  the port for OpenWire, which the JMS client speaks, such as 61616
-    --origin URL       a site whose pages may use the WebSocket, such as https://example.com; can be repeated. Pages that
-                       come from this machine (http://localhost:5173) always may
-
-Two commands connect a page with the world outside it; add --help to each:
-
-    npx tabmq attach   lets clients on this machine reach a cluster that runs in a page
-    npx tabmq pipe     lets a page reach a Kafka cluster
-
-If a data folder does not open:
-
-    npx tabmq salvage DIR OUT.zip
-                       writes what is readable into a snapshot, and lists what is missing
-`
-
-const OPTIONS = /** @type {const} */ ({
-  brokers: { type: 'string' },
-  port: { type: 'string' },
-  host: { type: 'string' },
-  profile: { type: 'string' },
-  config: { type: 'string', multiple: true },
-  'config-file': { type: 'string', multiple: true },
-  'unset-config': { type: 'string', multiple: true },
-  topic: { type: 'string', multiple: true },
-  'data-dir': { type: 'string' },
-  'memory-bytes': { type: 'string' },
-  advertise: { type: 'string', multiple: true },
-  user: { type: 'string', multiple: true },
-  'tls-cert': { type: 'string' },
-  'tls-key': { type: 'string' },
-  'control-port': { type: 'string' },
-  ui: { type: 'boolean' },
-  load: { type: 'string' },
-  ...FOR_QUEUES,
-  origin: FOR_PAGES.origin,
-  definitions: { type: 'string' },
-  journal: { type: 'string' },
-  'journal-tls': { type: 'boolean' },
-  'journal-user': { type: 'string' },
-  'journal-mechanism': { type: 'string' },
-  version: { type: 'boolean', short: 'v' },
-  help: { type: 'boolean', short: 'h' },
-})
-
-/** The options that mean nothing with --journal. */
-const FOR_BROKERS = [
-  'brokers',
-  'port',
-  'profile',
-  'config',
-  'config-file',
-  'unset-config',
-  'topic',
-  'data-dir',
-  'memory-bytes',
-  'advertise',
-  'control-port',
-  'ui',
-  'load',
-]
 /** The flags whose names are not those of the package's options. @type {Record<string, string>} */
-const FLAGS = { topics: '--topic', users: '--user', tls: '--tls-cert and --tls-key' }
-const KAFKA_PORT = 9092
+const FLAGS = { topics: '--topic', listeners: '--listener', users: '--user', tls: '--tls-cert and --tls-key' }
 const AMQP_PORT = 5672
 /** For ports that are opened only to see whether they are free. @type {import('../../net/queue-tunnel.js').QueueServer} */
 const NO_SERVER = {
@@ -155,19 +49,35 @@ if (version) {
   console.log(JSON.parse(readFileSync(new URL('./package.json', import.meta.url), 'utf8')).version)
   process.exit()
 }
-const { configs, namesInFiles } = configOf(values)
+const needless = journal === undefined ? undefined : FOR_BROKERS.find((option) => option in values)
+if (needless) refuse(`--${needless}: can't be used with --journal, which starts no brokers`, 2)
+const configFlags = configFlagsOf(values)
 const security = securityOf(values)
+const listeners = listenersOf(values)
+const plan = readPlan(values, configFlags)
 const controlPort =
   'control-port' in values ? portOf(String(values['control-port']), 'control-port', 'npx tabmq') : null
 
 /** The file to load, read before anything starts. */
 const snapshot = load === undefined ? null : contentsOf('--load', load, Infinity)
 
-const definitions = values.definitions === undefined ? undefined : readDefinitions(values.definitions)
-const queuePorts = queuePortsOf(values, 'npx tabmq')
-if (definitions || journal !== undefined) queuePorts.amqpPort ??= AMQP_PORT
-if (values.origin && queuePorts.stompWsPort === undefined)
+const described = plan?.queueServices ?? []
+const definitions = [
+  ...described.flatMap((service) => service.definitions.map((file) => ({ flag: '--config-file', ...file }))),
+  ...(values.definitions === undefined ? [] : [readDefinitions(values.definitions)]),
+]
+const isDescribed = (/** @type {import('../ports/queues/queue-ports.js').PortName[]} */ ...kinds) =>
+  described.some(({ ports }) => ports.some((some) => hasPorts(some, kinds)))
+const queuePorts = queuePortsOf(values, 'npx tabmq', isDescribed('stomp', 'stompWs'))
+if ((values.definitions !== undefined || journal !== undefined) && !isDescribed('amqp'))
+  queuePorts.amqpPort ??= AMQP_PORT
+if (values.origin && queuePorts.stompWsPort === undefined && !isDescribed('stompWs'))
   console.warn('tabmq: --origin has no effect without --stomp-ws-port')
+const { own, services } = queueServicesOf(
+  plan,
+  { ...queuePorts, ...security },
+  port !== undefined && number(port) === 0,
+)
 
 /** Closes the queue server's connections with a reason, and commits their acks. @type {(() => Promise<unknown>) | undefined} */
 let closeQueues
@@ -184,23 +94,52 @@ try {
     refuse(`--load: ${load}: ${error.message}`, 2)
   // A broker's own words about its configs.
   const [, config] = /(?:^|: )(Unknown config.*|Invalid value.*)$/s.exec(error.message) ?? []
-  if (config)
-    refuse(
-      `${['--config', '--config-file'].filter((flag) => flag.slice(2) in values).join(' or ') || '--config'}: ${config}`,
-      2,
-    )
-  refuse(error.name === 'TabmqListenError' ? `${error.message} (${flagOf(error.option)})` : error.message, 1)
+  if (config) refuse(`--config: ${config}`, 2)
+  refuse(error.name === 'TabmqListenError' ? `${error.message} (${originOf(error)})` : error.message, 1)
+}
+
+/** What has asked for a port that can't be opened. @param {{ option?: string, service?: number, port: number }} error */
+function originOf({ option, service, port: failed }) {
+  const flag = listeners && !option ? '--listener' : flagOf(option)
+  const broker = plan?.brokers.find(({ published }) => [...(published?.values() ?? [])].includes(failed))
+  const name = service === undefined ? !option && broker?.name : services[service].name
+  return name && !(flag.slice(2) in values)
+    ? `${flag}; it is a port of ${printable(name)}, whose container may still run`
+    : flag
+}
+
+/** Opens the ports for Kafka's clients, unless a compose file has only other brokers. @param {import('../../index.js').Cluster} cluster */
+async function listen(cluster) {
+  const isAskedFor = ['brokers', 'port', 'listener', 'advertise', 'topic'].some((option) => option in values)
+  if (plan?.brokers.length === 0 && !isAskedFor) return undefined
+  const advertise = values.advertise?.flatMap((list) => list.split(','))
+  const addresses = await cluster.listen({
+    port: port === undefined ? undefined : number(port),
+    host,
+    advertise: advertise?.length === 1 ? advertise[0] : advertise,
+    listeners,
+    users: security.users ?? plan?.users,
+    tls: security.tls ?? plan?.tls,
+    ...{ [FROM_COMMAND]: { services: plan?.brokers, usersAreFromFiles: !security.users } },
+  })
+  const { protocols = {} } = addresses
+  const open = Object.keys(protocols).filter((name) => !protocols[name].startsWith('SASL'))
+  if (security.users && !listeners && open.length > 0)
+    console.warn(`tabmq: as the configs say, these listeners ask for no login in spite of --user: ${open.join(', ')}`)
+  return addresses
 }
 
 async function runCluster() {
   const needless = Object.keys(values).find((option) => option.startsWith('journal-'))
   if (needless) refuse(`--${needless}: needs --journal`, 2)
+  const configs = Object.fromEntries([...(plan?.configs ?? []), ...configFlags])
   const cluster = await createCluster({
-    brokers: brokers === undefined ? undefined : number(brokers),
+    brokers: brokers === undefined ? plan?.count : number(brokers),
     profile: /** @type {any} */ (profile),
     config: configs,
-    ...{ [NAMES_IN_FILES]: namesInFiles },
-    topics: values.topic,
+    ...{ [NAMES_IN_FILES]: plan?.configs.map(([name]) => configNamed(name)) },
+    topics: [...(plan?.topics ?? []), ...(values.topic ?? [])],
+    clusterId: values['cluster-id'] ?? plan?.clusterId,
     dataDir: values['data-dir'],
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
@@ -210,17 +149,10 @@ async function runCluster() {
   const loaded =
     snapshot &&
     (await cluster.restore(snapshot, { onProgress: ({ topic }) => loadedTopics.add(topic) }).catch(unlessLoaded))
-  const named = Object.fromEntries(Object.entries(configs).map(([name, value]) => [configNamed(name), value]))
-  const advertise = values.advertise?.flatMap((list) => list.split(','))
-  const addresses = await cluster.listen({
-    port: port === undefined ? (publishedPort(named) ?? KAFKA_PORT) : number(port),
-    host,
-    advertise: advertise?.length === 1 ? advertise[0] : advertise,
-    ...security,
-  })
-  const hasQueues = Object.values(queuePorts).some((given) => given !== undefined)
+  const addresses = await listen(cluster)
+  const hasQueues = [own, ...services].some((ports) => hasPorts(ports))
   const queues = hasQueues ? await startQueues(cluster, definitions) : undefined
-  const urls = queues ? await serveQueues(queues) : {}
+  const { urls, services: opened } = queues ? await serveQueues(queues) : { urls: {}, services: [] }
   cluster.on('event', (event) => {
     // The package itself warns of storage.
     if (event.type === 'workerState' && event.facts.state === 'crashed' && !isOfStorage(event.facts.coded))
@@ -229,11 +161,12 @@ async function runCluster() {
   const controlUrl =
     controlPort === null
       ? null
-      : await openControlPort(controlRoutes(cluster, { addresses, urls, snapshot, queues }), {
+      : await openControlPort(controlRoutes(cluster, { addresses: addresses ?? [], urls, snapshot, queues }), {
           port: controlPort,
           ...security,
         }).catch((error) => Promise.reject(Object.assign(error, { option: 'controlPort' })))
-  addresses.forEach((address, at) => console.log(`broker ${at + 1} is at ${address}`))
+  addresses?.forEach((address, at) => console.log(`broker ${at + 1} is at ${address}`))
+  for (const line of addresses ? listenerLines(addresses) : []) console.log(line)
   printQueueUrls(urls)
   if (controlUrl) console.log(`the control port is at ${controlUrl}`)
   if (loaded)
@@ -243,11 +176,18 @@ async function runCluster() {
       `loaded the durable queues and their persistent messages${hasQueues ? '' : ' (to reach them, add --amqp-port 5672)'}`,
     )
   if (ui) console.log(`the page is at ${await cluster.ui()}`)
-  const kcat = `Try it with kcat, in another terminal:
+  const ofServices = services.map(({ name }, at) => ({ name, urls: opened[at] }))
+  for (const line of plan ? serviceLines(plan, ofServices) : []) console.log(line)
+  const isPlain = addresses && Object.values(addresses.protocols ?? {})[0] === 'PLAINTEXT'
+  const kcat = isPlain
+    ? `Try it with kcat, in another terminal:
     echo hello | kcat -b ${addresses[0]} -P -t greetings
     kcat -b ${addresses[0]} -C -t greetings -e
 `
-  console.log(`ready\n\n${hint(queueHint(urls) + kcat)}Ctrl-C ends the cluster.`)
+    : ''
+  // Their commands log in as guest, without TLS.
+  const forQueues = services.some(({ users, tls }) => users || tls) ? '' : queueHint(urls)
+  console.log(`ready\n\n${hint(forQueues + kcat)}Ctrl-C ends the cluster.`)
 }
 
 /** A data folder has the snapshot's topics from its first start. @param {unknown} error */
@@ -261,22 +201,23 @@ function unlessLoaded(error) {
 
 /** @param {string} journal */
 async function runOnJournal(journal) {
-  const needless = FOR_BROKERS.find((option) => option in values)
-  if (needless) refuse(`--${needless}: can't be used with --journal, which starts no brokers`, 2)
   if (!journal.split(',').every((address) => placeAt(address.trim())))
     refuse('--journal: must be the address of a Kafka broker, such as localhost:9092. See npx tabmq --help', 2)
-  const withoutLogin = ['stomp-port', 'stomp-ws-port', 'openwire-port'].find((option) => option in values)
+  const withoutLogin = [
+    ...(own.stompDialect === 'rabbitmq' ? [] : ['stomp-port', 'stomp-ws-port']),
+    'openwire-port',
+  ].find((option) => option in values)
   if (withoutLogin && !security.users && !isLoopback(host))
     refuse(`--${withoutLogin}: asks for no password, so with --journal it can't be opened on ${host}`, 2)
   // Before the server starts, which fences the one that has the journal: a second start by mistake must not end the first.
-  const probe = await openQueuePorts(NO_SERVER, { host, ...security, ...queuePorts })
+  const probe = await openQueuePorts(NO_SERVER, { host, ...own })
   await probe.close()
   const sasl = saslOf(values['journal-user'], values['journal-mechanism'], 'journal-')
   const queues = await startQueues({ journal, ssl: values['journal-tls'], sasl }, definitions).catch((error) =>
     refuse(`${error.message} (--journal)`, 1),
   )
   if (!security.users) await refuseOpenGuest(queues, host)
-  const urls = await serveQueues(queues)
+  const { urls } = await serveQueues(queues)
   printQueueUrls(urls)
   console.log(`the journal is the topic __queues at ${journal}
 ready
@@ -290,9 +231,9 @@ function hint(commands) {
   return needs.length > 0 ? `Clients need ${needs.join(' and ')}: see LOGINS.md in the package.\n` : commands
 }
 
-/** Opens the ports, and resolves with their URLs. @param {import('../../amqp.js').Queues} queues */
+/** Opens the queue server's ports. @param {import('../../amqp.js').Queues} queues */
 async function serveQueues(queues) {
-  const ports = await openQueuePorts(queues, { host, origins: values.origin, ...security, ...queuePorts })
+  const ports = await openQueuePorts(queues, { host, origins: values.origin, ...own, services })
   closeQueues = () => queues.close().finally(ports.close)
-  return ports.urls
+  return ports
 }

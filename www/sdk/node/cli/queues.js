@@ -7,7 +7,7 @@ import { isLoopback } from '../ports/hosts.js'
 import { jsonText } from '../config/json-text.js'
 
 /** @typedef {import('../../amqp.js').Queues} Queues */
-/** @typedef {{ path: string, text: string }} Definitions a file, and its JSON */
+/** @typedef {{ flag: string, path: string, text: string }} Definitions a file, the flag that led to it, and its JSON */
 /** @typedef {{ journal: string, ssl?: boolean, sasl?: import('../../index.js').SaslOptions }} OnJournal */
 
 /** The time in which the Kafka cluster of `--journal` must answer and the journal must be loaded, in ms. */
@@ -18,7 +18,7 @@ const NOTICE_MS = 3000
 /** Reads the file of `--definitions`, or ends the process. @param {string} path @returns {Definitions} */
 export function readDefinitions(path) {
   try {
-    return { path, text: jsonText(readFileSync(path)) }
+    return { flag: '--definitions', path, text: jsonText(readFileSync(path)) }
   } catch (error) {
     refuse(`--definitions: ${error.code ? '' : `${path}: `}${error.message}`, 2)
   }
@@ -26,7 +26,7 @@ export function readDefinitions(path) {
 
 /**
  * Starts the queue server, and loads the definitions. The process ends if they are wrong, and when the server fails.
- * @param {import('../../index.js').Cluster | OnJournal} on @param {Definitions | undefined} definitions
+ * @param {import('../../index.js').Cluster | OnJournal} on @param {Definitions[]} definitions
  */
 export async function startQueues(on, definitions) {
   const queues = await ('journal' in on ? onJournal(on) : (await importAmqp()).openQueues(on))
@@ -35,7 +35,7 @@ export async function startQueues(on, definitions) {
     if (state === 'failed' && 'journal' in on) refuse(`the queue server has failed: ${reason}`, 1)
     else if (state === 'failed') console.error(`tabmq: the queue server has failed: ${reason}`)
   })
-  if (definitions) await load(queues, definitions)
+  for (const file of definitions) await load(queues, file)
   return queues
 }
 
@@ -53,13 +53,13 @@ async function onJournal({ journal, ...access }) {
 }
 
 /** @param {Queues} queues @param {Definitions} definitions */
-async function load(queues, { path, text }) {
+async function load(queues, { flag, path, text }) {
   const inner = /** @type {import('../../amqp/queues.js').Queues} */ (/** @type {unknown} */ (queues))
   const { status, body } = await inner[DEFINE_QUEUES](text).catch((error) =>
-    refuse(`--definitions: ${path}: ${error.message}`, 2),
+    refuse(`${flag}: ${path}: ${error.message}`, 2),
   )
   const { reason, ignored = [] } = /** @type {{ reason?: string, ignored?: string[] }} */ (JSON.parse(body || '{}'))
-  if (status >= 300) refuse(`--definitions: ${path}: ${reason}`, status === 400 ? 2 : 1)
+  if (status >= 300) refuse(`${flag}: ${path}: ${reason}`, status === 400 ? 2 : 1)
   for (const sentence of ignored) console.error(`tabmq: warning: ${path}: ignored ${sentence}`)
 }
 

@@ -1,13 +1,11 @@
 // The flags of `npx tabmq` that name files, configs and users. A wrong one ends the process.
 import { readFileSync, statSync } from 'node:fs'
 import { refuse } from './arguments.js'
-import { configsIn } from '../config/config-file.js'
-import { configNamed } from '../config/configs.js'
-
-const SETTINGS_BYTES_MAX = 1_000_000
+import { configNamed } from '../config/config-names.js'
+import { FILE_BYTES_MAX } from '../config/text-files.js'
 
 /** @param {string} flag @param {string} path */
-export function contentsOf(flag, path, bytesMax = SETTINGS_BYTES_MAX) {
+export function contentsOf(flag, path, bytesMax = FILE_BYTES_MAX) {
   if (/-----BEGIN|\n/.test(path)) refuse(`${flag}: needs the path of a file, not its contents`, 2)
   try {
     const stats = statSync(path)
@@ -20,30 +18,32 @@ export function contentsOf(flag, path, bytesMax = SETTINGS_BYTES_MAX) {
 }
 
 /**
- * The configs of `--config-file`, and over them those of `--unset-config` and `--config`.
- * @param {{ 'config-file'?: string[], config?: string[], 'unset-config'?: string[] }} flags
+ * The configs of `--unset-config`, which are null, and of `--config`.
+ * @param {{ config?: string[], 'unset-config'?: string[] }} flags @returns {[name: string, value: string | null][]}
  */
-export function configOf({ 'config-file': paths = [], config: pairs = [], 'unset-config': unset = [] }) {
-  const given = pairs.map((pair) => {
-    // What follows the name may be a secret.
-    const shown = pair.replace(/[^\w.-].*/s, '…')
-    return /^([\w.-]+)=(.*)$/s.exec(pair)?.slice(1) ?? refuse(`--config needs NAME=VALUE, not '${shown}'`, 2)
-  })
-  const read = paths.flatMap((path) => {
-    try {
-      return configsIn(contentsOf('--config-file', path), process.env)
-    } catch (error) {
-      return refuse(`--config-file: ${path}: ${error.message}`, 2)
-    }
-  })
+export function configFlagsOf({ config: pairs = [], 'unset-config': unset = [] }) {
   if (unset.some((name) => !/^[\w.-]+$/.test(name))) refuse('--unset-config needs one NAME, without a value', 2)
-  const overrides = [...unset.map((name) => [name, null]), ...given]
-  const overridden = overrides.map(([name]) => configNamed(String(name)))
-  const inFiles = read.filter(([name]) => !overridden.includes(configNamed(name)))
-  return {
-    configs: Object.fromEntries([...inFiles, ...overrides]),
-    namesInFiles: paths.length > 0 ? inFiles.map(([name]) => configNamed(name)) : undefined,
-  }
+  return [...unset, ...pairs].map((text, at) => {
+    if (at < unset.length) return [text, null]
+    const [, name, value] = /^([\w.-]+)=(.*)$/s.exec(text) ?? []
+    // What follows the name may be a secret.
+    return name ? [name, value] : refuse(`--config needs NAME=VALUE, not '${text.replace(/[^\w.-].*/s, '…')}'`, 2)
+  })
+}
+
+/** The option `listeners`. @param {{ listener?: string[], port?: string, advertise?: string[] }} flags */
+export function listenersOf({ listener, port, advertise }) {
+  if (listener && (port !== undefined || advertise))
+    refuse(
+      `--listener: has its own port and address, so it can't be used with --${advertise ? 'advertise' : 'port'}`,
+      2,
+    )
+  return listener?.map((text) => {
+    const [, name, protocol, first, address] = /^(?:([^=]+)=)?(\w+):(\d+)(?:@(.+))?$/.exec(text) ?? []
+    if (!protocol) refuse('--listener: must be [NAME=]PROTOCOL:PORT[@HOST[:PORT]], such as PLAINTEXT:9092', 2)
+    const known = /** @type {import('../ports/kafka/protocols.js').Protocol} */ (protocol.toUpperCase())
+    return { name, protocol: known, port: Number(first), advertise: address }
+  })
 }
 
 /**

@@ -57,7 +57,7 @@ export async function readFolder(given, work) {
 }
 
 /** @param {string} path @returns {import('./generations.js').Stored | null} */
-function storedIn(path) {
+export function storedIn(path) {
   try {
     return JSON.parse(jsonText(fs.readFileSync(join(path, 'tabmq.json'))))
   } catch {

@@ -65,10 +65,3 @@ export function repeated(items) {
 
 /** @param {string} reason */
 const refusal = (reason) => new TabmqOptionError('advertise', reason)
-
-/** The port that a pasted compose file has published on this machine. @param {Record<string, unknown>} config */
-export function publishedPort(config) {
-  const advertised = String(config['advertised.listeners'] ?? '')
-  const [, port] = /:\/\/(?:localhost|127\.0\.0\.1):(\d+)/.exec(advertised) ?? []
-  return port && (config.listeners || advertised.includes(',')) ? Number(port) : undefined
-}

@@ -1,0 +1,188 @@
+// `npx tabmq --config-file compose.yml`, with real clients.
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { connectKafka } from '../../../../dist/sdk/node.js'
+import { defer, freePorts, kafkajs, sendTo, tabmq, until } from '../../../support/node.mjs'
+import { Stomp } from '../../../support/stomp.mjs'
+import { test, testMore } from '../../../support/tiers.mjs'
+import { configsOf } from '../../options/tools.mjs'
+import { client, takenPort } from '../queue-tools.mjs'
+import { folderWith, kafka } from './tools.mjs'
+
+/** Runs the command until it has printed everything. @param {import('node:test').TestContext} t @param {string[]} flags */
+async function up(t, ...flags) {
+  const command = tabmq(t, ...flags)
+  const { printed, child } = command
+  await until('the command is ready', () => printed.out.includes('Ctrl-C ends') || child.exitCode !== null)
+  assert.equal(child.exitCode, null, printed.err)
+  const brokers = [...printed.out.matchAll(/^broker \d is at (\S+)$/gm)].map(([, address]) => address)
+  return { ...command, brokers, lines: printed.out.split('\nready\n')[0].split('\n') }
+}
+
+/** @param {import('node:test').TestContext} t @param {Parameters<typeof connectKafka>[0]} options */
+async function adminOf(t, options) {
+  const connected = await connectKafka(options)
+  defer(t, () => connected.close())
+  return connected.admin()
+}
+
+test('a compose file gives its brokers, ports, topics, users and queues', async (t) => {
+  const marker = join(folderWith(t, {}), 'ran')
+  const first = await freePorts(9)
+  const [a, b, secureA, secureB, amqp, http, stomp, jms, activemqStomp] = Array.from(
+    { length: 9 },
+    (_, at) => first + at,
+  )
+  const broker = (id, port, secure) => `
+  kafka-${id}:
+    image: confluentinc/cp-kafka:7.8.0
+    ports: ["${port}:9092", "0.0.0.0:${secure}:9094"]
+    env_file: kafka.env
+    environment:
+      KAFKA_NODE_ID: ${id}
+      KAFKA_LISTENERS: PLAINTEXT://:9092,SASL_PLAINTEXT://:9094
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka-${id}:9092,SASL_PLAINTEXT://kafka-${id}:9094`
+  const folder = folderWith(t, {
+    'compose.yaml': `services:${broker(0, b, secureB)}${broker(5, a, secureA)}
+  init:
+    image: confluentinc/cp-kafka:7.8.0
+    command: sh -c 'touch ${marker}; kafka-topics --create --topic orders --partitions 2 --replication-factor 2'
+  db: { image: postgres }
+  rabbit:
+    image: rabbitmq:4-management
+    ports: [${amqp}:5672, ${http}:15672, ${stomp}:61613, 1883:1883]
+    environment: { RABBITMQ_DEFAULT_USER: app, RABBITMQ_DEFAULT_PASS: $PASSWORD, RABBITMQ_DEFAULT_VHOST: shop }
+    volumes: [./definitions.json:/etc/rabbitmq/definitions.json]`,
+    'compose.override.yaml': {
+      services: { jms: { image: 'apache/activemq-classic', ports: [`${jms}:61616`, `${activemqStomp}:61613`] } },
+    },
+    '.env': 'PASSWORD=hunter2',
+    'kafka.env': `CLUSTER_ID=MkU3OEVBNTcwNTJENDM2Qk
+KAFKA_CREATE_TOPICS=users:1:1:compact
+KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS=1
+KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3
+KAFKA_SCHEMA_REGISTRY_URL=registry:8081
+KAFKA_SASL_JAAS_CONFIG='PlainLoginModule required user_alice="hunter2";'`,
+    'definitions.json': { queues: [{ name: 'jobs', vhost: 'shop', durable: true }] },
+  })
+  const { brokers, lines, printed } = await up(t, '--config-file', folder)
+  const at = (port) => `127.0.0.1:${port}`
+  assert.deepEqual(lines, [
+    `broker 1 is at ${at(b)}`,
+    `broker 2 is at ${at(a)}`,
+    `listener PLAINTEXT (PLAINTEXT) is at ${at(b)}, ${at(a)}`,
+    `listener SASL_PLAINTEXT (SASL_PLAINTEXT) is at ${at(secureB)}, ${at(secureA)}`,
+    `the queue server is at amqp://${at(amqp)}`,
+    `STOMP is at stomp://${at(stomp)}`,
+    `OpenWire is at tcp://${at(jms)}`,
+    `the management API is at http://${at(http)}`,
+    'started kafka-0 as broker 1 (node id 0 in the file)',
+    'started kafka-5 as broker 2 (node id 5 in the file)',
+    `started rabbit at amqp://${at(amqp)}, stomp://${at(stomp)}, http://${at(http)}`,
+    `started jms at stomp://${at(activemqStomp)}, tcp://${at(jms)}`,
+    'topics from the file: users, orders',
+    'skipped init: its topics are created without running it',
+    'skipped db: not a broker',
+    'skipped port 1883 of rabbit: MQTT is not supported',
+  ])
+  assert.equal(existsSync(marker), false)
+
+  const clients = kafkajs(brokers)
+  const [producer, consumer, values] = [clients.producer(), clients.consumer({ groupId: 'g', maxWaitTimeInMs: 50 }), []]
+  defer(t, () => Promise.all([producer.disconnect(), consumer.disconnect()]))
+  await producer.connect()
+  await sendTo(producer, 'orders', 'one')
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) })
+  await until('the group has the record', () => values.includes('one'))
+
+  const sasl = /** @type {const} */ ({ mechanism: 'plain', username: 'alice', password: 'hunter2' })
+  const admin = await adminOf(t, { brokers: [at(secureA)], sasl })
+  const cluster = await admin.describeCluster()
+  assert.equal(cluster.clusterId, 'MkU3OEVBNTcwNTJENDM2Qk')
+  assert.deepEqual(cluster.brokers.map(({ host, port }) => `${host}:${port}`).sort(), [at(secureA), at(secureB)].sort())
+  assert.equal((await configsOf(admin, 'users'))['cleanup.policy'], 'compact')
+
+  const { channel } = await client(t, `amqp://app:hunter2@${at(amqp)}/shop`)
+  await assert.rejects(client(t, `amqp://${at(amqp)}`), /ACCESS.REFUSED/)
+  const rabbitStomp = await Stomp.open(`stomp://${at(stomp)}`, { host: 'shop', login: 'app', passcode: 'hunter2' })
+  const withoutLogin = await Stomp.open(`stomp://${at(activemqStomp)}`)
+  defer(t, () => [rabbitStomp, withoutLogin].forEach(({ socket }) => socket.destroy()))
+  await rabbitStomp.call('SEND', { destination: '/amq/queue/jobs' }, 'two')
+  assert.equal(String((await until('the message is in the queue', () => channel.get('jobs'))).content), 'two')
+  assert.match(printed.err, /unknown configs: KAFKA_SCHEMA_REGISTRY_URL/)
+  assert.doesNotMatch(printed.out + printed.err, /hunter2/)
+})
+
+testMore('flags override the file, and a data folder keeps its brokers and its id', async (t) => {
+  const environment = {
+    CLUSTER_ID: 'file',
+    KAFKA_NUM_PARTITIONS: '2',
+    KAFKA_DEFAULT_REPLICATION_FACTOR: '2',
+    KAFKA_CREATE_TOPICS: 'a:3',
+  }
+  const ports = [`${await takenPort(t)}:9092`]
+  const mq = { image: 'rabbitmq', ports: [`${await takenPort(t)}:5672`], profiles: ['queues'] }
+  const folder = folderWith(t, {
+    'c.yml': { services: { a: kafka(environment, { ports }), b: kafka(environment), mq } },
+  })
+  const common = ['--config-file', join(folder, 'c.yml'), '--port', '0', '--data-dir', join(folder, 'data')]
+  const flags = ['--brokers', '1', '--cluster-id', 'flag', '--config', 'num.partitions=4', '--topic', 'a']
+  const first = await up(t, ...common, ...flags, '--compose-profile', 'queues')
+  assert.match(first.printed.out, /^started mq at amqp:/m)
+  first.child.kill()
+  await first.closed
+
+  const { brokers, printed } = await up(t, ...common)
+  const admin = await adminOf(t, { brokers })
+  assert.deepEqual([brokers.length, (await admin.describeCluster()).clusterId], [1, 'flag'])
+  assert.equal((await admin.fetchTopicMetadata({ topics: ['a'] })).topics[0].partitions.length, 4)
+  await until('both are reported', () =>
+    /keeps its number of brokers, 1. The file has 2[^]*keeps its id flag/.test(printed.err),
+  )
+})
+
+testMore('a file with only RabbitMQ opens no Kafka port, and a port in use is named', async (t) => {
+  const taken = await takenPort(t)
+  const files = {
+    'mq.yml': { services: { 'm\u001bq': { image: 'rabbitmq', ports: [`${taken}:5672`] } } },
+    'kafka.yml': { services: { k: kafka({}, { ports: [`${taken}:9092`] }) } },
+  }
+  const folder = folderWith(t, files)
+  for (const [name, origin] of [
+    ['mq.yml', '--amqp-port; it is a port of m\ufffdq'],
+    ['kafka.yml', '--port; it is a port of k'],
+  ]) {
+    const { printed, closed } = tabmq(t, '--config-file', join(folder, name))
+    assert.deepEqual(await closed, [1, null])
+    assert.match(printed.err, new RegExp(`:${taken} is in use.*\\(${origin},`))
+  }
+  const { lines } = await up(t, '--config-file', join(folder, 'mq.yml'), '--amqp-port', '0')
+  const [url] = /amqp:\S+/.exec(lines[0])
+  assert.deepEqual(lines, [`the queue server is at ${url}`, `started m\ufffdq at ${url}`])
+  await client(t, url)
+})
+
+testMore('--listener opens several listeners', async (t) => {
+  const flags = ['--listener', 'PLAINTEXT:0', '--listener', 'app=sasl_plaintext:0@localhost', '--user', 'app:secret']
+  const { lines, brokers } = await up(t, ...flags)
+  const [, port] = /^listener app \(SASL_PLAINTEXT\) is at 127.0.0.1:(\d+)$/.exec(lines[2])
+  const sasl = /** @type {const} */ ({ mechanism: 'plain', username: 'app', password: 'secret' })
+  for (const [options, address] of /** @type {const} */ ([
+    [{ brokers }, brokers[0]],
+    [{ brokers: [`127.0.0.1:${port}`], sasl }, `localhost:${port}`],
+  ])) {
+    const [told] = (await (await adminOf(t, { ...options, brokers: [...options.brokers] })).describeCluster()).brokers
+    assert.equal(`${told.host}:${told.port}`, address)
+  }
+  for (const [wrong, message] of /** @type {const} */ ([
+    [['--listener', '9092'], /--listener: must be \[NAME=\]PROTOCOL:PORT/],
+    [['--listener', 'SSL:0'], /--listener: .*needs tls/],
+    [['--listener', 'PLAINTEXT:0', '--port', '0'], /can't be used with --port/],
+  ])) {
+    const { printed, closed } = tabmq(t, ...wrong)
+    assert.deepEqual(await closed, [2, null])
+    assert.match(printed.err, message)
+  }
+})

@@ -1,0 +1,46 @@
+// What the tests of compose files share.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { configRefusal, initSync } from '../../../../dist/sdk/tabmq.js'
+import { planOf } from '../../../../www/sdk/node/config/plan.js'
+import { fromRoot } from '../../../support/node.mjs'
+import { scratch } from '../folder-tools.mjs'
+
+initSync({ module: readFileSync(fromRoot('dist/sdk/tabmq_bg.wasm')) })
+
+/**
+ * Writes files into a new folder. An object is written as JSON, which is YAML, too.
+ * @param {import('node:test').TestContext} t @param {Record<string, string | object>} files by their paths in it
+ */
+export function folderWith(t, files) {
+  const folder = scratch(t)
+  for (const [name, contents] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), typeof contents === 'string' ? contents : JSON.stringify(contents, null, 2))
+  }
+  return folder
+}
+
+/**
+ * The plan for the files `read`, with its warnings, its configs as an object, and its topics as in `--topic`.
+ * @param {import('node:test').TestContext} t @param {Record<string, string | object>} files
+ * @param {Partial<import('../../../../www/sdk/node/config/plan.js').Given> & { read?: string[] }} [given]
+ */
+export function planned(t, files, { read = Object.keys(files).slice(0, 1), ...given } = {}) {
+  const folder = folderWith(t, files)
+  const texts = read.map((name) => ({ path: join(folder, name), text: readFileSync(join(folder, name), 'utf8') }))
+  /** @type {Set<string>} */ const warnings = new Set()
+  const warn = (sentence) => void warnings.add(sentence.replaceAll(folder, '.'))
+  const plan = planOf(texts, { env: {}, refusalOf: configRefusal, ...given }, warn)
+  const shapes = plan.topics.map(({ topic, numPartitions, replicationFactor, configEntries }) =>
+    [topic, numPartitions, replicationFactor, ...configEntries.map(({ name, value }) => `${name}=${value}`)].join(':'),
+  )
+  return { ...plan, warnings: [...warnings], config: Object.fromEntries(plan.configs), shapes }
+}
+
+/** The plan for a compose file with these services. @param {import('node:test').TestContext} t @param {object} services */
+export const withServices = (t, services, files = {}, given = {}) =>
+  planned(t, { 'compose.yml': { services }, ...files }, given)
+
+/** A Kafka service. */
+export const kafka = (environment = {}, more = {}) => ({ image: 'apache/kafka:4.1.0', environment, ...more })

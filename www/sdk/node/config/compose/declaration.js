@@ -1,0 +1,104 @@
+// A service as one file declares it, and how a later declaration is merged into an earlier one.
+import { interpolate } from './interpolate.js'
+import { pathIn, volumeOf } from './mounts.js'
+import { REPLACES, isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
+
+/** The other keys say nothing about a broker, so their variables need not be set. */
+const KEYS = new Set(
+  'build command configs deploy entrypoint env_file environment extends image network_mode ports profiles scale secrets volumes'.split(
+    ' ',
+  ),
+)
+const NEVER_MERGED = ['command', 'entrypoint']
+/** Of one service, with its aliases expanded. */
+const VALUES_MAX = 100_000
+const DEPTH_MAX = 20
+
+/** @typedef {import('./yaml.js').Mapping} Mapping */
+/**
+ * @typedef {Object} Declaration
+ * @property {Mapping} keys with their variables replaced, their paths absolute, and each in one form
+ * @property {string[]} unset the variables that it uses, and that are not set
+ * @property {string[]} errors they count only if the service is started
+ */
+
+/**
+ * @param {unknown} service from YAML @param {string} folder where its paths begin
+ * @param {Map<string, string>} variables @returns {Declaration}
+ */
+export function declarationOf(service, folder, variables) {
+  /** @type {Declaration} */ const declaration = { keys: {}, unset: [], errors: [] }
+  const lookup = {
+    get: (/** @type {string} */ name) => variables.get(name),
+    unset: (/** @type {string} */ name) => void declaration.unset.push(name),
+  }
+  let count = 0
+
+  /** @param {unknown} value @param {number} depth @returns {unknown} */
+  function interpolated(value, depth) {
+    if (++count > VALUES_MAX || depth > DEPTH_MAX) throw new Error('a service is too large, or contains itself')
+    if (Array.isArray(value)) return value.map((item) => interpolated(item, depth + 1))
+    if (isMapping(value))
+      return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, interpolated(item, depth + 1)]))
+    try {
+      return typeof value === 'string' ? interpolate(value, lookup) : value
+    } catch (error) {
+      declaration.errors.push(error.message)
+      return ''
+    }
+  }
+
+  for (const [key, value] of Object.entries(mappingOf(service))) {
+    const name = key.replace(REPLACES, '')
+    if (!KEYS.has(name) || (value === null && name === key)) continue
+    declaration.keys[key] = value === null ? null : normalized(name, interpolated(value, 0), folder)
+  }
+  return declaration
+}
+
+/** @param {string} key @param {unknown} value @param {string} folder */
+function normalized(key, value, folder) {
+  if (key === 'environment') return variablesOf(value)
+  if (key === 'volumes') return listOf(value).flatMap((entry) => volumeOf(entry, folder))
+  if (key === 'env_file')
+    return listOf(value).map((entry) => {
+      const long = isMapping(entry) ? entry : { path: entry }
+      return { ...long, path: pathIn(folder, scalarOf(long.path)) }
+    })
+  if (key !== 'build') return value
+  const build = isMapping(value) ? value : { context: value }
+  const context = build.context ? { context: pathIn(folder, scalarOf(build.context)) } : { folder }
+  return { ...build, ...context, args: variablesOf(build.args) }
+}
+
+/** A name without a value has null. @param {unknown} value a mapping, or a list of NAME=VALUE @returns {Mapping} */
+export function variablesOf(value) {
+  if (!Array.isArray(value)) return mappingOf(value)
+  return Object.fromEntries(
+    value.flatMap((item) => {
+      if (isMapping(item)) return Object.entries(item)
+      const [name, ...parts] = scalarOf(item).split('=')
+      return [[name.trim(), parts.length > 0 ? parts.join('=') : null]]
+    }),
+  )
+}
+
+/** @param {Declaration | undefined} base @param {Declaration} over @returns {Declaration} */
+export const merged = (base, over) => ({
+  keys: mergedMapping(base?.keys ?? {}, over.keys),
+  unset: [...new Set([...(base?.unset ?? []), ...over.unset])],
+  errors: [...new Set([...(base?.errors ?? []), ...over.errors])],
+})
+
+/** Mappings are merged by key, and lists are joined. @param {Mapping} base @param {Mapping} over @returns {Mapping} */
+function mergedMapping(base, over) {
+  const result = new Map(Object.entries(base))
+  for (const [key, value] of Object.entries(over)) {
+    const name = key.replace(REPLACES, '')
+    const old = name === key && !NEVER_MERGED.includes(name) ? result.get(name) : undefined
+    if (name !== key && value === null) result.delete(name)
+    else if (isMapping(value)) result.set(name, mergedMapping(mappingOf(old), value))
+    else result.set(name, Array.isArray(old) && Array.isArray(value) ? [...old, ...value] : value)
+  }
+  return Object.fromEntries(result)
+}

@@ -1,0 +1,77 @@
+// What the Dockerfile of a `build:` service says about its container. Nothing in it is run.
+import { basename, join, posix } from 'node:path'
+import { isFolder, namesIn } from '../text-files.js'
+import { splitWords } from './shell.js'
+
+/**
+ * @typedef {Object} Built the last stage of a Dockerfile
+ * @property {string} image the one that it begins with
+ * @property {Map<string, string>} env
+ * @property {import('./mounts.js').Mount[]} mounts
+ * @property {string[]} [entrypoint]
+ * @property {string[]} [command]
+ */
+
+/** Longer words and values are not expanded, so that variables can't multiply each other. */
+const EXPANDED_MAX = 1000
+
+/** @param {string} text @param {string} context the folder of the build @param {Map<string, string>} args @returns {Built} */
+export function readDockerfile(text, context, args) {
+  /** @type {Built} */ let built = { image: '', env: new Map(), mounts: [] }
+  /** @type {Map<string, Built>} */ const stages = new Map()
+  const known = new Map(args)
+  let workdir = '/'
+  const expanded = (/** @type {string} */ word) =>
+    word.replace(/\$(?:(\w+)|\{(\w+)(?::-([^${}]*))?\})/g, (_, bare, name = bare, otherwise = '') =>
+      word.length > EXPANDED_MAX ? '' : (built.env.get(name) || known.get(name) || otherwise).slice(0, EXPANDED_MAX),
+    )
+
+  const lines = text.replace(/^[ \t]*#.*\n/gm, '').replace(/\\[ \t]*\n/g, ' ')
+  for (const [, word, rest] of lines.matchAll(/^[ \t]*(\w+)[ \t]+(.*)$/gm)) {
+    const instruction = word.toUpperCase()
+    const list = jsonList(rest)
+    if (instruction === 'CMD') built.command = list ?? ['sh', '-c', rest]
+    else if (instruction === 'ENTRYPOINT') built.entrypoint = list ?? ['sh', '-c', rest]
+    if (!['FROM', 'ARG', 'ENV', 'WORKDIR', 'COPY', 'ADD'].includes(instruction)) continue
+    const words = (list ?? splitWords(rest)).filter((one) => !one.startsWith('--')).map(expanded)
+    const [first = ''] = words
+    if (instruction === 'FROM') {
+      built = stages.get(first) ?? { image: first, env: new Map(), mounts: [] }
+      if (words[2]) stages.set(words[2], built)
+    } else if (instruction === 'ARG') {
+      for (const [name, value] of pairsIn(words)) if (!known.has(name)) known.set(name, value)
+    } else if (instruction === 'ENV') {
+      const pairs = first.includes('=') ? pairsIn(words) : [[first, words.slice(1).join(' ')]]
+      for (const [name, value] of pairs) built.env.set(name, value)
+    } else if (instruction === 'WORKDIR') workdir = posix.resolve(workdir, first)
+    else if (!rest.includes('--from=')) for (const mount of copied(words, context, workdir)) built.mounts.push(mount)
+  }
+  return built
+}
+
+/** @param {string[]} words */
+const pairsIn = (words) => words.map((word) => /^([^=]+)=(.*)$/s.exec(word)?.slice(1)).filter((pair) => !!pair)
+
+/** @param {string} text @returns {string[] | undefined} */
+function jsonList(text) {
+  try {
+    return text.startsWith('[') ? JSON.parse(text).map(String) : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** @param {string[]} words of COPY or ADD @param {string} context @param {string} workdir */
+function copied(words, context, workdir) {
+  const destination = words.at(-1) ?? ''
+  const target = posix.resolve(workdir, destination)
+  return words.slice(0, -1).flatMap((path) => {
+    const source = join(context, path)
+    // A copied folder adds to what is there, so each of its entries is a mount.
+    if (isFolder(source))
+      return namesIn(source).map((name) => ({ source: join(source, name), target: posix.join(target, name) }))
+    // Without the image, only its name tells that /etc/rabbitmq is a folder.
+    const isIntoFolder = /[/.]$/.test(destination) || (!posix.extname(target) && Boolean(posix.extname(path)))
+    return [{ source, target: isIntoFolder ? posix.join(target, basename(path)) : target }]
+  })
+}

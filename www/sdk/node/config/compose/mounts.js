@@ -1,0 +1,81 @@
+// The files that a container would see: its bind mounts, configs and secrets, and what its Dockerfile copies.
+import { homedir } from 'node:os'
+import { join, posix, resolve } from 'node:path'
+import { isFile, isFolder, namesIn, readText } from '../text-files.js'
+import { isMapping, scalarOf } from './yaml.js'
+
+/** Linux's limit. */
+const PATH_LENGTH_MAX = 4096
+
+/**
+ * target: the path in the container. It has a `source` on this machine, or a `content`, or neither: a named volume.
+ * @typedef {{ target: string, source?: string, content?: string }} Mount
+ */
+
+/** A path of a compose file. @param {string} folder @param {string} path */
+export const pathIn = (folder, path) => resolve(folder, path.replace(/^~(?=$|[\\/])/, homedir))
+
+/** @param {unknown} entry of `volumes` @param {string} folder of its file @returns {Mount[]} */
+export function volumeOf(entry, folder) {
+  if (isMapping(entry)) {
+    const [source, target] = [scalarOf(entry.source), scalarOf(entry.target)]
+    return [{ target, source: entry.type === 'bind' ? pathIn(folder, source) : undefined }]
+  }
+  const [, source = '', target] = /^(?:((?:[A-Za-z]:(?=[\\/].*:\/))?[^:]*):)?(\/[^:]*)/.exec(scalarOf(entry)) ?? []
+  return target ? [{ target, source: /^[.~]|[\\/]/.test(source) ? pathIn(folder, source) : undefined }] : []
+}
+
+export class ContainerFiles {
+  /** By target. @type {Map<string, Mount>} */ #mounts
+
+  /** @param {Mount[]} mounts a later one hides an earlier one with the same target */
+  constructor(mounts) {
+    this.#mounts = new Map(mounts.map((mount) => [posix.resolve('/', mount.target), mount]))
+  }
+
+  /** The paths in the container at which something is mounted. */
+  get targets() {
+    return [...this.#mounts.keys()]
+  }
+
+  /** Where a path of the container is on this machine. @param {string} path @returns {Omit<Mount, 'target'>} */
+  locate(path) {
+    if (path.length > PATH_LENGTH_MAX) return {}
+    const whole = posix.resolve('/', path)
+    for (let target = whole; ; target = posix.dirname(target)) {
+      const mount = this.#mounts.get(target)
+      if (mount && target === whole) return mount
+      if (mount?.source) return { source: join(mount.source, posix.relative(target, whole)) }
+      if (target === '/') return {}
+    }
+  }
+
+  /** @param {string} path */
+  has(path) {
+    const { source, content } = this.locate(path)
+    return content !== undefined || (source !== undefined && isFile(source))
+  }
+
+  /** Undefined if the container gets no such file from this machine. @param {string} path @param {number} [bytesMax] */
+  read(path, bytesMax) {
+    const { source, content } = this.locate(path)
+    return content ?? (source === undefined ? undefined : readText(source, bytesMax))
+  }
+
+  /** The files in a folder, in the order of their names. @param {string} folder */
+  filesIn(folder) {
+    const { source } = this.locate(folder)
+    const paths = (source ? namesIn(source) : []).map((name) => posix.join(folder, name))
+    const mounted = this.targets.filter((target) => posix.dirname(target) === posix.resolve('/', folder))
+    return [...new Set([...paths, ...mounted])].filter((path) => this.has(path)).sort()
+  }
+
+  /** The files that are mounted by name, like `server.properties`, but don't exist on this machine. */
+  missing() {
+    return [...this.#mounts].flatMap(([target, { source }]) =>
+      source && /\.(conf|config|json|properties|pem|xml)$/.test(target) && !isFile(source) && !isFolder(source)
+        ? source
+        : [],
+    )
+  }
+}

@@ -1,0 +1,57 @@
+// The `ports` of a service.
+import { PORT_MAX } from '../../../base/index.js'
+import { isMapping, scalarOf } from './yaml.js'
+
+const PORTS_MAX = 100_000
+
+/**
+ * The TCP ports, each with its port on this machine: 0 for a free one. Host addresses are ignored, because `--host`
+ * decides who can connect.
+ * @param {unknown[]} entries in the short or the long syntax
+ * @param {number} replica from 0. Of a range on the host, each replica takes the next port
+ * @returns {{ published: Map<number, number[]>, wrong: number }} published: by the container's port. wrong: how many entries
+ *   can't be read
+ */
+export function publishedPorts(entries, replica) {
+  /** @type {Map<number, number[]>} */ const published = new Map()
+  let [wrong, count] = [0, 0]
+  for (const entry of entries) {
+    const { host, container, protocol } = isMapping(entry) ? ofLong(entry) : ofShort(scalarOf(entry))
+    if (protocol && protocol.toLowerCase() !== 'tcp') continue
+    const [inside, outside] = [rangeOf(container), rangeOf(host || '0')]
+    if (!inside?.first || !outside || (inside.size > 1 && outside.first > 0 && outside.size !== inside.size)) {
+      wrong++
+      continue
+    }
+    if ((count += inside.size) > PORTS_MAX) throw new Error(`it publishes more than ${PORTS_MAX} ports`)
+    for (let at = 0; at < inside.size; at++) {
+      const step = inside.size === 1 ? replica : at
+      const isFree = outside.first === 0 || step >= outside.size || (inside.size > 1 && replica > 0)
+      const ports = published.get(inside.first + at) ?? []
+      published.set(inside.first + at, ports)
+      ports.push(isFree ? 0 : outside.first + step)
+    }
+  }
+  return { published, wrong }
+}
+
+/** @param {import('./yaml.js').Mapping} entry */
+const ofLong = ({ published, target, protocol }) => ({
+  host: scalarOf(published),
+  container: scalarOf(target),
+  protocol: scalarOf(protocol),
+})
+
+/** @param {string} entry [[ADDRESS:]HOST:]CONTAINER[/PROTOCOL] */
+function ofShort(entry) {
+  const [ports, protocol] = entry.trim().split('/')
+  const [container, host = ''] = ports.split(':').reverse()
+  return { host, container, protocol }
+}
+
+/** @param {string} text PORT or FIRST-LAST */
+function rangeOf(text) {
+  const [, first, last = first] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(text.trim()) ?? []
+  const size = Number(last) - Number(first) + 1
+  return size > 0 && Number(last) <= PORT_MAX ? { first: Number(first), size } : undefined
+}

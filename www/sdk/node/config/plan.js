@@ -1,0 +1,151 @@
+// From the files of `--config-file` to what the command starts. It reads the files that they refer to, but runs none of
+// their commands and connects to none of their addresses.
+import { dirname, resolve } from 'node:path'
+import { loadProject, within } from './compose/project.js'
+import { VARIABLE, parseConfigFile } from './config-file.js'
+import { configNamed } from './config-names.js'
+import { activemqService } from './services/activemq.js'
+import { clusterIdIn, listeningOf, nodeIdOf, securityIn, sharedConfigs, usableConfig } from './services/kafka.js'
+import { kafkaConfigs } from './services/kafka-configs.js'
+import { topicsOfCommands, topicsOfVariables } from './services/kafka-topics.js'
+import { rabbitmqService } from './services/rabbitmq.js'
+import { selectServices } from './services/selection.js'
+import { usableTopics } from './services/start-topics.js'
+import { readText } from './text-files.js'
+
+const BROKERS_MAX = 9
+
+/** @typedef {import('./config-file.js').Config} Config */
+/** @typedef {import('./compose/service.js').Service} Service */
+/** @typedef {import('./services/kafka.js').Broker} Broker */
+/** @typedef {import('./services/kafka.js').Warn} Warn */
+/**
+ * What the command line has decided.
+ * @typedef {Object} Given
+ * @property {NodeJS.ProcessEnv} env
+ * @property {import('./services/kafka.js').RefusalOf} refusalOf
+ * @property {string[]} [profiles]
+ * @property {number} [brokers] of `--brokers`, or of the data folder
+ * @property {[name: string, value: string | null][]} [overrides] of `--config` and `--unset-config`
+ * @property {string[]} [topics] the names in `--topic`
+ * @property {boolean} [hasUsers]
+ * @property {boolean} [hasTls]
+ */
+/** @typedef {ReturnType<typeof planOf>} Plan */
+
+/**
+ * Throws an error that begins with a file's path.
+ * @param {{ path: string, text: string }[]} files a later one overrides the earlier ones @param {Given} given
+ * @param {Warn} warn may be called with the same sentence several times
+ */
+export function planOf(files, given, warn) {
+  const parsed = files.map(({ path, text }) => ({
+    path,
+    ...within(path, () => parseConfigFile(text, given.env, warn)),
+  }))
+  const composeFiles = parsed.filter((file) => 'root' in file)
+  const paths = (composeFiles.length > 0 ? composeFiles : parsed).map(({ path }) => path)
+
+  return within(paths.join(', '), () => {
+    const { roles, skipped } = servicesOf(composeFiles, given, warn)
+    const commands = [...roles.keys()].flatMap((service) => service.commands)
+    const kafka = [...roles.keys()].filter((service) => roles.get(service) === 'kafka')
+    const all = brokersOf(kafka, parsed, given, warn)
+    const count = given.brokers ?? Math.max(1, Math.min(all.length, BROKERS_MAX))
+    const brokers = all.slice(0, count)
+    for (const service of kafka.filter((one) => !brokers.some((broker) => broker.service === one)))
+      skipped.set(service, `the cluster has only ${count} broker${count === 1 ? '' : 's'}`)
+    const creators = all.length > 0 ? [...roles.keys()].filter((one) => topicsOfCommands(one.commands).length > 0) : []
+    for (const service of creators.filter((one) => roles.get(one) === 'other')) {
+      skipped.set(service, 'its topics are created without running it')
+      for (const sentence of [...service.warnings, ...service.errors]) warn(sentence)
+    }
+
+    const { refusalOf, overrides = [], topics: taken = [], hasUsers = false, hasTls = false } = given
+    const overridden = overrides.map(([name]) => configNamed(name))
+    const topics = [
+      ...all.flatMap(({ env }) => topicsOfVariables(env)),
+      ...creators.flatMap((service) => topicsOfCommands(service.commands)),
+    ]
+    return {
+      /** The number of brokers in the compose file, of which `count` start. */
+      described: kafka.length > 0 ? all.length : 0,
+      count,
+      brokers: brokers.map((broker) => ({ name: broker.name, nodeId: nodeIdOf(broker), ...listeningOf(broker) })),
+      configs: sharedConfigs(brokers, { count, overridden, refusalOf }, warn),
+      topics: usableTopics(topics, { count, taken, refusalOf }, warn),
+      clusterId: clusterIdIn(brokers, warn),
+      ...securityIn(brokers, commands, { hasUsers, hasTls }, warn),
+      queueServices: queueServicesOf(roles, commands, warn),
+      skipped: [...skipped].map(([{ name }, why]) => ({ name, why })),
+    }
+  })
+}
+
+/** @param {Map<Service, import('./services/roles.js').Role>} roles @param {string[][]} commands of all services @param {Warn} warn */
+function queueServicesOf(roles, commands, warn) {
+  const [first] = [...roles.keys()].filter((service) => roles.get(service) === 'rabbitmq')
+  const services = [...roles].flatMap(([service, role]) => {
+    if (role === 'rabbitmq') return rabbitmqService(service, service === first ? commands : [])
+    return role === 'activemq' || role === 'artemis' ? activemqService(service, role === 'artemis') : []
+  })
+  for (const sentence of services.flatMap((service) => service.warnings)) warn(sentence)
+  if (services.length > 1)
+    warn(`${services.map(({ name }) => name).join(', ')} are one server here, so they share their queues`)
+  return services
+}
+
+/**
+ * @param {import('./compose/project.js').ComposeFile[]} files @param {Given} given
+ * @param {Warn} warn @returns {ReturnType<typeof selectServices>}
+ */
+function servicesOf(files, { env, profiles }, warn) {
+  if (files.length === 0) return { roles: new Map(), skipped: new Map() }
+  const project = loadProject(files, env)
+  for (const sentence of project.warnings) warn(sentence)
+  return selectServices(project.services, profiles ?? project.profiles, warn)
+}
+
+/**
+ * In the order of their node ids. The files that have only configs count for each of them.
+ * @param {Service[]} services @param {{ path: string, configs?: Config[] }[]} files @param {Given} given
+ * @param {Warn} warn @returns {(Broker & { service?: Service })[]}
+ */
+function brokersOf(services, files, { overrides = [] }, warn) {
+  const firstCompose = files.findIndex((file) => !file.configs)
+  const configsOf = (/** @type {typeof files} */ some) => some.flatMap(({ configs = [] }) => configs)
+  const [below, above] = [
+    configsOf(files.slice(0, Math.max(0, firstCompose))),
+    configsOf(files.slice(Math.max(0, firstCompose))),
+  ]
+  const variablesIn = (/** @type {Config[]} */ configs) => configs.filter(([name]) => VARIABLE.test(name))
+
+  /** @param {Config[]} own @param {Map<string, string>} env */
+  function described(own, env) {
+    const configs = [...below, ...own, ...above]
+    const config = usableConfig([...configs, ...overrides.map(([name, value]) => pair(name, value ?? ''))], warn)
+    return { configs, config, env: new Map([...variablesIn(below), ...env, ...variablesIn(above)]) }
+  }
+
+  if (services.length === 0) {
+    const plain = files.findLast((file) => file.configs)
+    const read = (/** @type {string} */ path) => readText(resolve(dirname(plain?.path ?? ''), path))
+    return plain ? [{ ...described([], new Map()), images: [], commands: [], read }] : []
+  }
+  const brokers = services.flatMap((service) => {
+    const { name, images, commands, files: mounted, replicas } = service
+    if (replicas > BROKERS_MAX)
+      warn(`${name} has ${replicas} replicas, but a cluster has at most ${BROKERS_MAX} brokers`)
+    const read = (/** @type {string} */ path) => mounted.read(path)
+    const common = { ...described(kafkaConfigs(service), service.env), service, name, images, commands, read }
+    return Array.from({ length: Math.min(replicas, BROKERS_MAX) }, (_, at) => ({
+      ...common,
+      published: service.published(at),
+    }))
+  })
+  const hasIds = brokers.every((broker) => nodeIdOf(broker) !== undefined)
+  return hasIds ? brokers.sort((a, b) => Number(nodeIdOf(a)) - Number(nodeIdOf(b))) : brokers
+}
+
+/** @param {string} name @param {string} value @returns {Config} */
+const pair = (name, value) => [name, value]

@@ -1,0 +1,63 @@
+// The configs of one Kafka service, wherever its image takes them from: a mounted server.properties, variables, and flags.
+import { posix } from 'node:path'
+import { parseProperties } from '../config-file.js'
+import { within } from '../compose/project.js'
+import { UNKNOWN, flagValues } from '../compose/shell.js'
+import { configNamed } from '../config-names.js'
+import { redpandaConfigs } from './redpanda.js'
+import { startsRedpanda } from './roles.js'
+
+/** @typedef {import('../config-file.js').Config} Config */
+/** @typedef {import('../compose/service.js').Service} Service */
+
+/** Where the images of Apache and Bitnami look for a file of the user's. */
+const PROPERTIES = ['/mnt/shared/config', '/bitnami/kafka/config', '/opt/bitnami/kafka/config', '/opt/kafka/config']
+
+/** The variables without KAFKA_ of the images of Debezium, Spotify and Lenses. @type {Record<string, string>} */
+const ALIASES = {
+  BROKER_ID: 'broker.id',
+  NODE_ID: 'node.id',
+  ADVERTISED_HOST: 'advertised.host.name',
+  ADVERTISED_HOST_NAME: 'advertised.host.name',
+  ADV_HOST: 'advertised.host.name',
+  ADVERTISED_PORT: 'advertised.port',
+  BROKER_PORT: 'port',
+  NUM_PARTITIONS: 'num.partitions',
+  AUTO_CREATE_TOPICS: 'auto.create.topics.enable',
+  LOG_RETENTION_HOURS: 'log.retention.hours',
+  LOG_RETENTION_BYTES: 'log.retention.bytes',
+}
+
+/** A later one overrides an earlier one. @param {Service} service @returns {Config[]} */
+export function kafkaConfigs(service) {
+  const { env, commands, files } = service
+  if (startsRedpanda(service)) return redpandaConfigs(service)
+  const start = commands.find((words) => words.some((word) => word.includes('kafka-server-start'))) ?? []
+  const path = [
+    ...start.filter((word) => word.endsWith('.properties')),
+    ...files.targets.filter((target) => posix.basename(target) === 'server.properties'),
+    ...PROPERTIES.map((folder) => `${folder}/server.properties`),
+  ].find((one) => files.has(one))
+  const mounted = path ? within(path, () => parseProperties(files.read(path) ?? '')) : []
+
+  /** @type {Config[]} */ const variables = [...env].map(([name, value]) => [name, value.trim()])
+  const named = (/** @type {RegExp} */ pattern) => variables.filter(([name, value]) => value && pattern.test(name))
+  return [
+    ...variables.flatMap(([name, value]) =>
+      Object.hasOwn(ALIASES, name) && value ? [pair(ALIASES[name], value)] : [],
+    ),
+    ...mounted,
+    ...named(/^KAFKA_(?!CFG_)/),
+    ...named(/^KAFKA_CFG_/),
+    ...flagValues(start, '--override').flatMap((text) => {
+      const [, name, value] = /^([\w.-]+)=(.+)$/s.exec(text) ?? []
+      return name && !value.includes(UNKNOWN) ? [pair(name, value)] : []
+    }),
+  ]
+}
+
+/** @param {string} name @param {string} value @returns {Config} */
+const pair = (name, value) => [name, value]
+
+/** By Kafka's names. @param {Config[]} configs @returns {Record<string, string>} */
+export const byName = (configs) => Object.fromEntries(configs.map(([name, value]) => [configNamed(name), value]))

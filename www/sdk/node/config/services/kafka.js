@@ -1,0 +1,171 @@
+// The Kafka brokers of the files, as one cluster.
+import { listenersIn } from '../../ports/kafka/index.js'
+import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
+import { kafkaCertificate } from './certificates.js'
+import { byName } from './kafka-configs.js'
+import { usersOfBroker, usersOfCommands } from './kafka-users.js'
+
+/** @typedef {import('../config-file.js').Config} Config */
+/**
+ * One broker as the files describe it.
+ * @typedef {Object} Broker
+ * @property {string} [name] of its service
+ * @property {Config[]} configs a later one overrides an earlier one
+ * @property {Record<string, string>} config the same by Kafka's names, with the flags on top
+ * @property {Map<string, string>} env
+ * @property {string[]} images
+ * @property {string[][]} commands
+ * @property {(path: string) => string | undefined} read a file that it would see
+ * @property {Map<number, number[]>} [published]
+ */
+/** @typedef {(sentence: string) => void} Warn */
+/** @typedef {(name: string, value: string, ofTopic: boolean) => string | undefined} RefusalOf */
+
+/** They make a cluster, but no broker's config. */
+const READ_HERE = /^((kraft\.)?cluster\.id|create\.topics(\.separator)?|advertised\.(host\.name|port)|port)$/
+const FOR_LOGINS = /(^|\.)(sasl|ssl|tls)\.|^(client|inter\.broker)\.(user|password)s?$|^certificate\.password$/
+/** The configs that can't be larger than the cluster. */
+const NEEDS_BROKERS = /\.replication\.factor$|\.min\.isr$|^min\.insync\.replicas$/
+
+/** @param {Broker} broker */
+export function nodeIdOf({ config }) {
+  const id = config['node.id'] ?? config['broker.id']
+  return /^\d{1,10}$/.test(id) ? Number(id) : undefined
+}
+
+/** @param {Broker} broker */
+const clusterIdOf = ({ config, env }) => env.get('CLUSTER_ID') || config['cluster.id'] || config['kraft.cluster.id']
+
+/** @param {Broker[]} brokers @param {Warn} warn */
+export function clusterIdIn(brokers, warn) {
+  const ids = [...new Set(brokers.flatMap((broker) => clusterIdOf(broker)?.trim() || []))]
+  const nodeIds = brokers.flatMap((broker) => nodeIdOf(broker) ?? [])
+  if (ids.length > 1 || new Set(nodeIds).size < nodeIds.length)
+    warn('the Kafka services seem to be several clusters. Here they are one, so they share their topics')
+  if (ids.length === 0 || /^[!-~]{1,64}$/.test(ids[0])) return ids.at(0)
+  warn('ignored the cluster id, which is not 1 to 64 ASCII characters without spaces')
+  return undefined
+}
+
+/**
+ * The configs for `createCluster`. What the brokers would refuse gets a warning, as does what differs between them.
+ * @param {Broker[]} brokers @param {{ count: number, overridden: string[], refusalOf: RefusalOf }} cluster
+ * @param {Warn} warn @returns {Config[]}
+ */
+export function sharedConfigs(brokers, { count, overridden, refusalOf }, warn) {
+  const hasLogins = brokers.some((broker) => protocolsOf(broker).some((protocol) => protocol !== 'PLAINTEXT'))
+  /** @type {Map<string, Config>} */ const shared = new Map()
+  /** @type {Set<string>} */ const differing = new Set()
+  for (const { configs } of brokers)
+    for (const [name, config] of new Map(configs.map((one) => [configNamed(one[0]), one]))) {
+      if (!shared.has(name)) shared.set(name, config)
+      else if (shared.get(name)?.[1] !== config[1] && !isIdle(config[0])) differing.add(name)
+    }
+  // All brokers in one rack would tell clients something wrong.
+  if (differing.delete('broker.rack') && shared.delete('broker.rack') && !overridden.includes('broker.rack'))
+    warn("ignored broker.rack, because brokers can't have different racks here")
+
+  /** @type {Record<'unknown' | 'differing' | 'lowered', string[]>} */
+  const found = { unknown: [], differing: [], lowered: [] }
+  const usable = [...shared].flatMap(([name, [written, value]]) => {
+    if (overridden.includes(name) || FOR_LISTENERS.includes(name) || READ_HERE.test(name)) return []
+    if (hasLogins && FOR_LOGINS.test(name)) return []
+    if (isIdle(written)) return [/** @type {Config} */ ([written, value])]
+    const refusal = refusalOf(name, value, false)
+    if (refusal?.startsWith('Unknown')) found.unknown.push(written)
+    else if (refusal) warn(`ignored a config: ${refusal}`)
+    if (refusal) return []
+    if (differing.has(name)) found.differing.push(`${name}=${value}`)
+    const isLowered = NEEDS_BROKERS.test(name) && Number(value) > count
+    if (isLowered) found.lowered.push(name)
+    return [/** @type {Config} */ ([name, isLowered ? String(count) : value])]
+  })
+  if (found.unknown.length > 0) warn(`ignored these unknown configs: ${found.unknown.join(', ')}`)
+  if (found.differing.length > 0)
+    warn(`the brokers differ in some configs, and all get those of the first: ${found.differing.join(', ')}`)
+  if (found.lowered.length > 0)
+    warn(`these configs are lowered to ${count}, the number of brokers (--brokers): ${found.lowered.join(', ')}`)
+  return usable
+}
+
+/**
+ * The configs by Kafka's names, without the advertised listeners that can't be read, as after an unset variable.
+ * @param {Config[]} configs @param {Warn} warn
+ */
+export function usableConfig(configs, warn) {
+  const config = byName(configs)
+  for (const name of ['listeners', 'advertised.listeners'].filter((one) => one in config))
+    config[name] = config[name]
+      // In a list of variables, quotes are part of the value.
+      .replace(/['"]/g, '')
+      .split(',')
+      .filter((item) => {
+        try {
+          return listenersIn({ 'advertised.listeners': item })
+        } catch {
+          warn(`ignored '${item.trim().slice(0, 100)}' in ${name}, which is not NAME://HOST:PORT`)
+          return false
+        }
+      })
+      .join()
+  return config
+}
+
+/** @param {Broker} broker */
+const protocolsOf = ({ config }) => listenersIn(config).map(({ protocol }) => protocol)
+
+/**
+ * The users and the certificate for the listeners that need them.
+ * @param {Broker[]} brokers @param {string[][]} commands of all services
+ * @param {{ hasUsers: boolean, hasTls: boolean }} flags @param {Warn} warn
+ */
+export function securityIn(brokers, commands, { hasUsers, hasTls }, warn) {
+  const withLogin = hasUsers ? [] : brokers.filter((one) => protocolsOf(one).some((it) => it.startsWith('SASL')))
+  const users = [...(withLogin.length > 0 ? usersOfCommands(commands) : []), ...withLogin.flatMap(usersOfBroker)]
+  for (const [name] of users.filter(([one]) => one.includes(':')))
+    warn(`ignored the user ${name}, whose name has a colon`)
+  const mechanisms = withLogin.flatMap(({ config }) =>
+    Object.entries(config).flatMap(([name, value]) => (name.endsWith('sasl.enabled.mechanisms') ? value : [])),
+  )
+  for (const mechanism of new Set(
+    mechanisms
+      .join()
+      .toUpperCase()
+      .match(/GSSAPI|OAUTHBEARER/g),
+  ))
+    warn(`the SASL mechanism ${mechanism} is not supported. Clients log in with PLAIN or SCRAM`)
+
+  const secure = hasTls ? undefined : brokers.find((one) => protocolsOf(one).some((it) => it.endsWith('SSL')))
+  const { tls, problem } = secure ? kafkaCertificate(secure) : {}
+  if (problem) warn(`${secure?.name ?? 'the broker'} ${problem}`)
+  if (
+    secure &&
+    Object.entries(secure.config).some(([name, value]) => /(ssl|tls)\.client\.auth$/.test(name) && value !== 'none')
+  )
+    warn('client certificates are not checked')
+  const named = users.filter(([name]) => !name.includes(':'))
+  return { users: named.length > 0 ? Object.fromEntries(named) : undefined, tls }
+}
+
+/**
+ * What `listen` needs to know of a broker, and the published ports that are not its listeners'.
+ * @param {Broker} broker
+ */
+export function listeningOf({ config, published }) {
+  const listeners = listenersIn(config)
+  const inside = listeners.map(({ port, advertised }) => port ?? advertised?.port)
+  if (listeners.length === 0) inside.push(Number(config.port ?? 9092))
+  const told = listeners.map(({ advertised }) => advertised?.port)
+  // Of several ports that lead to one listener, clients are sent to the advertised one.
+  const chosen = new Map(
+    [...(published ?? [])].map(([port, all]) => [port, all.find((one) => told.includes(one)) ?? all[0]]),
+  )
+  return {
+    config,
+    protocols: listeners.map(({ protocol }) => protocol),
+    published: published && chosen,
+    otherPorts: [...(published ?? [])].flatMap(([port, all]) =>
+      all.filter((one) => one && (!inside.includes(port) || one !== chosen.get(port))),
+    ),
+  }
+}
