@@ -18,19 +18,27 @@
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
 mod checkpoint;
+mod extent;
 mod fault;
 mod index;
+mod log_file;
 mod path;
+mod positions;
 mod producible;
 mod reader;
+mod renumbering;
 mod txn_index;
 mod writer;
 
 pub use checkpoint::EpochStart;
+pub use extent::{Extent, MissingSegment};
 pub use fault::{Fault, FileError};
+pub use log_file::{ImportStep, LogFile, import_steps, part_ends};
 pub use path::{FileKind, FilePath};
+pub use positions::QueuePosition;
 pub use producible::{Rewritten, is_producible, rewrite, without};
 pub use reader::{PartitionFacts, TopicFacts, TopicReader, log_end};
+pub use renumbering::Renumbering;
 pub use writer::{PartitionWriter, Piece};
 
 /// The smallest distance between two index entries, in bytes of the log: the default of Kafka's `index.interval.bytes`.

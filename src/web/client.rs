@@ -28,7 +28,7 @@ use tabmq_client::{
     TransactionalOptions, partition_of_key,
 };
 use tabmq_protocol::error::wire_name;
-use tabmq_protocol::{ApiKey, ErrorCode};
+use tabmq_protocol::ErrorCode;
 
 use super::args::{FromJs, field};
 use super::clock;
@@ -282,12 +282,6 @@ impl<C: Client + 'static> Engine<C> {
 
 pub(super) fn ms(value: u32) -> Duration {
     Duration::from_millis(value.into())
-}
-
-/// Kafka's name of an API, for example `Produce` for 0. For an unknown key, its number.
-#[wasm_bindgen(js_name = apiName)]
-pub fn api_name(key: i16) -> String {
-    ApiKey::try_from(key).map_or_else(|()| key.to_string(), |key| format!("{key:?}"))
 }
 
 /// A producer for JavaScript.

@@ -185,7 +185,7 @@ test('reset leaves the cluster as at its start', async (t) => {
   assert.equal((await cluster.restore(snapshot)).records, 2)
 })
 
-test('reset removes the quotas of clients', async (t) => {
+test('reset removes the quotas of users and clients', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const text = (words) => [0, words.length, ...Buffer.from(words)]
   function ask(api, body) {
@@ -194,12 +194,17 @@ test('reset removes the quotas of clients', async (t) => {
     return new Promise((resolve) => (port.onmessage = ({ data }) => resolve(Buffer.from(data ?? []))))
   }
   const rate = [0, 0, 0, 1, ...text('producer_byte_rate'), 0x40, 0x90, 0, 0, 0, 0, 0, 0, 0]
-  const ofClient = (name) => [0, 0, 0, 1, ...text('client-id'), ...name, ...rate]
-  const hasQuota = async () => (await ask(48, [0, 0, 0, 0, 0])).includes('producer_byte_rate')
+  const [app, alice] = [
+    [...text('client-id'), ...text('app')],
+    [...text('user'), ...text('alice')],
+  ]
+  const defaults = ['client-id', 'user'].map((type) => [[...text(type), 255, 255]])
+  const entities = [[app], [alice], [alice, app], ...defaults]
+  const countQuotas = async () => String(await ask(48, [0, 0, 0, 0, 0])).split('producer_byte_rate').length - 1
   // Keeps the process alive while `ask` waits.
   await cluster.listen()
-  await ask(49, [0, 0, 0, 2, ...ofClient(text('app')), ...ofClient([255, 255]), 0])
-  await until('the quotas are set', hasQuota)
+  for (const parts of entities) await ask(49, [0, 0, 0, 1, 0, 0, 0, parts.length, ...parts.flat(), ...rate, 0])
+  await until('the quotas are set', async () => (await countQuotas()) === entities.length)
   await cluster.reset()
-  assert.equal(await hasQuota(), false)
+  assert.equal(await countQuotas(), 0)
 })

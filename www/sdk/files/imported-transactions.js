@@ -1,8 +1,8 @@
 // Imports a partition with its transactions. Only a coordinator can write a marker, so each transaction is made again:
 // a transactional copier writes its batches, and commits or aborts it where the file has the marker.
+import { importSteps } from '../tabmq.js'
 import { asking } from '../platform/index.js'
-import { Kafka, decodeBatches } from '../kafka/index.js'
-import { batchesOf } from './segments.js'
+import { Kafka } from '../kafka/index.js'
 
 const NOTHING_LEFT_OUT = new Float64Array()
 
@@ -91,19 +91,5 @@ export class ImportedTransactions {
  * @param {Uint8Array} log @returns {Generator<Part>}
  */
 function* partsOf(log) {
-  /** @type {Part | undefined} */ let row
-  for (const { from, to, producer, isControl, records } of batchesOf(log)) {
-    if (row && (isControl || row.producer !== producer)) {
-      yield row
-      row = undefined
-    }
-    if (!isControl) row = { from: row?.from ?? from, to, producer }
-    // Compaction may have removed the record of a marker.
-    else if (records > 0) {
-      const [{ messages }] = decodeBatches(log.subarray(from, to))
-      // The last byte of its key is 1 for a commit.
-      yield { from, to, producer, commits: messages[0].key.at(-1) === 1 }
-    }
-  }
-  if (row) yield row
+  for (let parts = importSteps(log, 0); parts.length > 0; parts = importSteps(log, parts.at(-1).to)) yield* parts
 }

@@ -1,4 +1,5 @@
 // Restores a snapshot whole, or not at all: all files are checked first, and a failure after that is undone.
+import { Renumbering, queuePositionRecord } from '../tabmq.js'
 import {
   BATCH_BYTES_MAX,
   ConfigResourceTypes,
@@ -13,9 +14,7 @@ import { sleep } from '../platform/index.js'
 import { unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { compare, folderOf, read } from './manifest.js'
-import { recordOf } from './positions.js'
 import { replaceableTopics } from './replaceable-topics.js'
-import { renumbering } from './segments.js'
 import { withAdmin } from './snapshot.js'
 import { FOREVER, checkFiles, neededConfigs, writeTopic } from './topic-files.js'
 
@@ -98,6 +97,8 @@ export function restore(cluster, file, given, holdQueues, startTopics, unfinishe
       } catch (error) {
         await restoring.undo(error)
         throw error
+      } finally {
+        restoring.free()
       }
     }
     if (!topics.some(({ topic }) => topic === JOURNAL_TOPIC)) return write()
@@ -159,6 +160,7 @@ class Restoring {
   /** What has changed, and how to change it back. @type {[name: string, undo: () => Promise<unknown>][]} */ #changes =
     []
   /** @type {Map<string, (partition: number, offset: number) => number>} */ #newOffsets = new Map()
+  /** @type {Renumbering[]} */ #renumberings = []
   /** @type {{ topic: string, configs: Configs } | undefined} */ #configuredLast
 
   /** @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Admin} admin @param {AbortSignal} [signal] */
@@ -194,10 +196,9 @@ class Restoring {
       replicationFactor: Math.min(replicationFactor, alive),
       created: () => this.#changes.push([topic, () => admin.deleteTopics({ topics: [topic] })]),
     })
-    /** @type {ReturnType<typeof renumbering>[]} */
-    const known = []
+    /** @type {Renumbering[]} */ const known = []
     const newOffset = (/** @type {number} */ partition, /** @type {number} */ offset) =>
-      offsetsKept ? offset : (known[partition] ??= renumbering(files, facts.partitions[partition]))(offset)
+      offsetsKept ? offset : (known[partition] ??= this.#renumber(files, facts.partitions[partition])).newOffset(offset)
     this.#newOffsets.set(topic, newOffset)
     // Files have whole batches, so they may begin with deleted records.
     const deleted = partitions.flatMap(({ start }, partition) => {
@@ -213,6 +214,19 @@ class Restoring {
     if (!offsetsKept) this.#summary.renumbered.push(topic)
   }
 
+  /** @param {Topic['files']} files @param {Facts['partitions'][number]} partition */
+  #renumber(files, { logs, leftOut }) {
+    const contents = logs.map((path) => files[path])
+    const renumbering = new Renumbering(contents, leftOut)
+    this.#renumberings.push(renumbering)
+    return renumbering
+  }
+
+  /** Frees what the wasm holds for this restore. */
+  free() {
+    for (const renumbering of this.#renumberings) renumbering.free()
+  }
+
   /** Deleting the journal undoes them. @param {import('./positions.js').Position[]} positions @param {number} time of their records */
   async positions(positions, time) {
     if (positions.length === 0) return
@@ -224,7 +238,11 @@ class Restoring {
       const id = ids.get(topic) ?? (await topicIdOf(this.#admin, topic))
       ids.set(topic, id)
       const offset = Number(this.#newOffsets.get(topic)?.(partition, position.offset))
-      records.push({ ...recordOf({ ...position, offset }, id), timestamp: String(time) })
+      records.push({
+        ...queuePositionRecord(position.queue, partition, id, offset),
+        partition: 0,
+        timestamp: String(time),
+      })
     }
     const producer = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).producer()
     try {

@@ -1,5 +1,5 @@
 // The frame log: with logLevel.DEBUG, a client logs the header of each request and response, in kafkajs's words.
-import { apiName } from '../tabmq.js'
+import { requestHead, responseId } from '../tabmq.js'
 
 /**
  * Bytes of a request's header that are read: length, API key, version, correlation id. A response has length and
@@ -12,15 +12,15 @@ const RESPONSE_BYTES = 8
 function headers(kept) {
   /** @type {number[]} */ let head = []
   let left = 0
-  /** @param {ArrayBuffer | Uint8Array} data @param {(header: DataView, size: number) => void} found */
+  /** @param {ArrayBuffer | Uint8Array} data @param {(head: Uint8Array, size: number) => void} found */
   return (data, found) => {
     const bytes = new Uint8Array(data)
     for (let at = 0; at < bytes.length;) {
       if (head.length < kept) {
         head.push(bytes[at++])
         if (head.length < kept) continue
-        const header = new DataView(new Uint8Array(head).buffer)
-        const size = header.getInt32(0)
+        const header = new Uint8Array(head)
+        const size = new DataView(header.buffer).getInt32(0)
         left = 4 + size - kept
         found(header, size)
       }
@@ -49,8 +49,7 @@ export const logging = (connect, log) => (host, port) => {
   tap.onmessage = ({ data }) => {
     if (data instanceof ArrayBuffer)
       requests(data, (header, size) => {
-        const [key, version, correlationId] = [header.getInt16(4), header.getInt16(6), header.getInt32(8)]
-        const name = `${apiName(key)}(key: ${key}, version: ${version})`
+        const [correlationId, name] = requestHead(header) ?? []
         asked.set(correlationId, name)
         log.debug(`Request ${name}`, { broker, correlationId, size })
       })
@@ -61,7 +60,7 @@ export const logging = (connect, log) => (host, port) => {
   inner.onmessage = ({ data }) => {
     if (data instanceof ArrayBuffer)
       responses(data, (header, size) => {
-        const correlationId = header.getInt32(4)
+        const correlationId = Number(responseId(header))
         log.debug(`Response ${asked.get(correlationId)}`, { broker, correlationId, size })
         asked.delete(correlationId)
       })
