@@ -74,8 +74,8 @@ impl Broker {
         self.serve_here(Asked { now, token, version, client: None }, body);
     }
 
-    fn serve_client(&mut self, asked: Asked, body: Request) {
-        if let Some(reply) = self.fault_for(&asked, &body) {
+    fn serve_client(&mut self, asked: Asked, mut body: Request) {
+        if let Some(reply) = self.fault_for(&asked, &mut body) {
             return self.fx.replies.push_back((asked.token, reply));
         }
         if let Err(message) = repeats::check(&body) {

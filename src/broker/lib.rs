@@ -44,7 +44,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 pub use connections::{Conn, SEND_BUFFER_BYTES};
-pub use faults::{Fault, FaultSource};
+pub use faults::{Fault, FaultFilters, FaultHit, FaultRule, FaultRules, FaultSource};
 pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
 pub use senders::Sender;
 

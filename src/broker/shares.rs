@@ -33,6 +33,18 @@ impl Broker {
             self.fx.replies.extend(later);
         }
     }
+
+    fn asked_of_shares(&self, Asked { token, version, client, .. }: Asked) -> tabmq_share::Asked {
+        tabmq_share::Asked { token, version, client, conn: self.conn_of(token).and_then(client_conn) }
+    }
+}
+
+impl Serve<ShareFetchRequest, Asked, ()> for Broker {
+    fn serve(&mut self, request: ShareFetchRequest, asked: Asked) {
+        let skipped = self.faults.failed_partitions(asked.token);
+        let (now, asked) = (asked.now, self.asked_of_shares(asked));
+        self.with_shares(now, |shares, cx| shares.fetch_without(cx, asked, request, skipped));
+    }
 }
 
 /// The share groups' name of a connection. `None` for a peer's: only clients are members.
@@ -46,9 +58,8 @@ pub(super) fn client_conn(conn: Conn) -> Option<tabmq_share::Conn> {
 macro_rules! served_by_shares {
     ($($request:ident => $method:ident,)*) => {$(
         impl Serve<$request, Asked, ()> for Broker {
-            fn serve(&mut self, request: $request, Asked { now, token, version, client }: Asked) {
-                let conn = self.conn_of(token).and_then(client_conn);
-                let asked = tabmq_share::Asked { token, version, client, conn };
+            fn serve(&mut self, request: $request, asked: Asked) {
+                let (now, asked) = (asked.now, self.asked_of_shares(asked));
                 self.with_shares(now, |shares, cx| shares.$method(cx, asked, request));
             }
         }
@@ -56,7 +67,6 @@ macro_rules! served_by_shares {
 }
 
 served_by_shares! {
-    ShareFetchRequest => fetch,
     ShareAcknowledgeRequest => acknowledge,
     DescribeShareGroupOffsetsRequest => describe_offsets,
     AlterShareGroupOffsetsRequest => alter_offsets,

@@ -115,7 +115,8 @@ impl Shares {
         logs.rotate_left(before);
         let (group, mut stay) = (member.0.as_str(), Vec::new());
         for log in logs {
-            let Some((_, _, high_watermark)) = cx.replicas.led(log) else {
+            let Some((_, _, high_watermark)) = cx.replicas.led(log).filter(|_| !fetch.skipped.contains(&log))
+            else {
                 stay.push(log);
                 continue;
             };

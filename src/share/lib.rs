@@ -138,6 +138,8 @@ struct Fetch {
     records_max: i64,
     batch_size: i64,
     exactly: bool,
+    /// Partitions of its session from which it takes no records.
+    skipped: SortedSet<LogId>,
     /// While it waits for reads: the partitions with records, and their high watermarks when it began to wait. It does not
     /// wait for later records.
     reading: Vec<(ShareKey, i64)>,

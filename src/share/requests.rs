@@ -4,7 +4,7 @@
 //! - 2: members may hold records for longer (KIP-1222), and may ask for an exact number of records (KIP-1206).
 
 use tabmq_base::mutation::{Mutation, mutated};
-use tabmq_base::sorted::SortedMap;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, LogId, PartitionIndex, TopicId};
 use tabmq_coordinator::{SHARE_MEMBER_ID_MAX, ShareKey};
@@ -67,6 +67,13 @@ macro_rules! acks {
     };
 }
 
+fn forgotten_by(request: &ShareFetchRequest) -> impl Iterator<Item = LogId> {
+    request.forgotten_topics_data.iter().flat_map(|topic| {
+        let log = |index: &i32| LogId { topic_id: TopicId(topic.topic_id), partition: (*index).into() };
+        topic.partitions.iter().map(log)
+    })
+}
+
 /// Checks that do not need the partition.
 fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
     let newest = if version >= RENEW_VERSION { RENEW } else { RENEW - 1 };
@@ -87,12 +94,35 @@ fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
 impl Shares {
     /// Takes a ShareFetch. `tick` answers it, unless it is refused.
     pub fn fetch(&mut self, cx: &mut Context<'_>, asked: Asked, request: ShareFetchRequest) {
-        match self.accept_share_fetch(cx, &asked, &request) {
+        self.fetch_without(cx, asked, request, Vec::new());
+    }
+
+    /// Like `fetch`, but acquires no records of the partitions `skipped`.
+    #[doc(hidden)]
+    pub fn fetch_without(
+        &mut self,
+        cx: &mut Context<'_>,
+        asked: Asked,
+        request: ShareFetchRequest,
+        skipped: Vec<LogId>,
+    ) {
+        match self.accept_share_fetch(cx, &asked, &request, skipped) {
             Ok(waiting) => self.park(asked.token, waiting),
             Err((error, message)) => {
                 cx.turn.fx.reply(asked.token, request.refuse(asked.version, error, &message))
             }
         }
+    }
+
+    /// The partitions that a request fetches because they are in its session.
+    #[doc(hidden)]
+    pub fn session_partitions(&self, request: &ShareFetchRequest) -> Vec<LogId> {
+        let (Some(group), Some(member)) = (&request.group_id, &request.member_id) else { return Vec::new() };
+        let fetches = request.share_session_epoch > OPENS && !request.is_renew_ack;
+        let session = self.sessions.get(&(group.to_string(), member.to_string())).filter(|_| fetches);
+        let forgotten: SortedSet<LogId> = forgotten_by(request).collect();
+        let logs = session.into_iter().flat_map(|session| session.partitions.iter().copied());
+        logs.filter(|log| !forgotten.contains(log)).collect()
     }
 
     /// Takes a ShareAcknowledge. `tick` answers it, unless it is refused.
@@ -185,6 +215,7 @@ impl Shares {
         cx: &Context<'_>,
         asked: &Asked,
         request: &ShareFetchRequest,
+        skipped: Vec<LogId>,
     ) -> Result<Waiting, Refused> {
         let session = self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
         let limits = [
@@ -204,11 +235,7 @@ impl Shares {
         if epoch == OPENS && !acks.is_empty() {
             return refused(ErrorCode::InvalidRequest, "");
         }
-        let forgotten = request.forgotten_topics_data.iter().flat_map(|topic| {
-            let log = |index: &i32| LogId { topic_id: TopicId(topic.topic_id), partition: (*index).into() };
-            topic.partitions.iter().map(log)
-        });
-        let forgotten: Vec<LogId> = forgotten.collect();
+        let forgotten: Vec<LogId> = forgotten_by(request).collect();
         let conn = asked.conn;
         let first = if epoch == CLOSES {
             self.sessions.acknowledge(&session, epoch).map(|()| None)
@@ -228,6 +255,7 @@ impl Shares {
             records_max: request.max_records.into(),
             batch_size: request.batch_size.into(),
             exactly: request.share_acquire_mode == EXACTLY,
+            skipped: skipped.into_iter().collect(),
             reading: Vec::new(),
             found: Vec::new(),
         };

@@ -78,6 +78,10 @@ impl Sessions {
         Ok(session.partitions.iter().nth(first).copied())
     }
 
+    pub(super) fn get(&self, key: &SessionKey) -> Option<&Session> {
+        self.open.get(key)
+    }
+
     pub(super) fn get_mut(&mut self, key: &SessionKey) -> Option<&mut Session> {
         self.open.get_mut(key)
     }

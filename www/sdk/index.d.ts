@@ -138,8 +138,12 @@ export interface Broker {
 export interface Fault {
   /** The name of a Kafka API, such as 'Produce'. */
   api: string
-  /** Only requests that name this topic. For Produce, Fetch, ListOffsets, Metadata, OffsetCommit and CreateTopics. */
+  /** Only requests that name this topic. */
   topic?: string
+  /** Only requests that name this partition, of `topic` or of any topic. Other partitions don't get the `error`. */
+  partition?: number
+  /** Only requests that name this group. Other groups in a batched request don't get the `error`. */
+  groupId?: string
   /** Only requests of this client. */
   clientId?: string
   /** Only requests to this broker. */
@@ -152,6 +156,44 @@ export interface Fault {
   delayMs?: number
   /** The request is carried out, and the connection closes in place of the response. */
   loseResponse?: boolean
+}
+
+/** A request that a fault has hit, with the first of its groups, topics and partitions that matched. */
+export interface FaultHit {
+  broker: number
+  clientId: string
+  groupId?: string
+  topic?: string
+  partition?: number
+}
+
+export interface FaultStatus {
+  /** False once the fault is used up or cleared. */
+  pending: boolean
+  /** How many requests it has hit. */
+  hitCount: number
+  /** The first 50 of them. */
+  hits: FaultHit[]
+}
+
+export interface FiredOptions {
+  /** The number of hits to wait for, since the fault was injected. Default 1. */
+  count?: number
+  /** In ms. Default 30,000. */
+  timeout?: number
+  signal?: AbortSignal
+}
+
+/** The result of `injectFault`. */
+export interface InjectedFault {
+  /**
+   * Resolves when the fault has fired, at once if it already has. Rejects after the timeout, or if the fault is cleared
+   * or the cluster is closed first.
+   */
+  fired(options?: FiredOptions): Promise<FaultStatus>
+  status(): FaultStatus
+  /** Removes this fault. */
+  clear(): void
 }
 
 export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL'
@@ -335,8 +377,11 @@ export interface Cluster extends AsyncDisposable {
    */
   decommission(id: number, options?: WaitOptions): Promise<void>
   setLink(from: number, to: number, faults?: LinkFaults): void
-  /** Node only: lets the next requests of clients fail, wait, or lose their response. A request gets the oldest that fits. */
-  injectFault(fault: Fault): void
+  /**
+   * Node only: lets the next requests of clients fail, wait, or lose their response. A request gets the oldest that fits.
+   * The result's type includes `void`, so that a test hook that must return nothing can still return this call.
+   */
+  injectFault(fault: Fault): InjectedFault & void
   /** The injected faults that are not used up, each with the `count` that is left. */
   pendingFaults(): Fault[]
   /** Removes them. */

@@ -1,8 +1,8 @@
 // A broker's worker: loads the module the page compiled, opens the broker, announces it, and from then on passes
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
-import init, { BrokerHost, onGarbage, useFaultOrders } from './tabmq.js'
+import init, { BrokerHost, onGarbage, useFaults } from './tabmq.js'
 import { MESSAGES_VERSION, because, countGarbage, otherScript } from './base/index.js'
-import { Reserve, answerPulse, confirmHalt, faultOrders, headroom, standStill } from './broker/index.js'
+import { Reserve, answerPulse, brokerFaults, confirmHalt, headroom, standStill } from './broker/index.js'
 
 const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
   self.postMessage(message)
@@ -21,7 +21,7 @@ self.onmessage = async ({ data: message, ports }) => {
       try {
         if (data.version !== MESSAGES_VERSION) throw new Error(otherScript('worker.js').text)
         const wasm = await init({ module_or_path: data.module })
-        if (data.config.faults) useFaultOrders(faultOrders(data.config.faults, data.config.nodeId))
+        if (data.config.faults) useFaults(brokerFaults(data.config.faults, data.config.nodeId))
         const { database } = data.config
         if (database) onGarbage(countGarbage)
         else grow = headroom(wasm)

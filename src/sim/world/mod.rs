@@ -162,6 +162,12 @@ impl World {
         self.nodes.get(&id)?.broker.as_ref()
     }
 
+    /// A running broker, for what its host would set up.
+    #[doc(hidden)]
+    pub fn broker_mut(&mut self, id: BrokerId) -> Option<&mut Broker> {
+        self.nodes.get_mut(&id)?.broker.as_mut()
+    }
+
     /// Ids of all brokers, running or not.
     pub fn ids(&self) -> Vec<BrokerId> {
         self.nodes.keys().copied().collect()

@@ -1,49 +1,94 @@
-//! Errors on demand: the names that an order may have, and the way from a broker to the orders (www/sdk/broker/faults.js).
+//! Injected faults: the names that a fault may have, and the way from a broker to the faults (www/sdk/broker/faults.js).
 
 use std::cell::RefCell;
 
-use js_sys::Array;
 use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::time::Duration;
-use tabmq_broker::{Fault, FaultSource};
+use tabmq_broker::{Fault, FaultFilters, FaultRule, FaultRules};
 use tabmq_protocol::error::wire_name;
 use tabmq_protocol::{ApiKey, Caller, ErrorCode, caller_of};
 
 #[wasm_bindgen]
 extern "C" {
-    /// The orders, as one broker sees them.
+    /// The faults, as one broker sees them.
     #[wasm_bindgen(typescript_type = "object")]
-    pub type FaultOrders;
+    pub type BrokerFaults;
+    /// Undefined if there are none.
     #[wasm_bindgen(method)]
-    fn concerns(this: &FaultOrders, api: i16) -> bool;
-    /// `[code of an error, delay in ms]`; with two zeros the response is lost.
+    fn pending(this: &BrokerFaults, api: i16) -> Option<Vec<Rule>>;
     #[wasm_bindgen(method)]
-    fn take(this: &FaultOrders, api: i16, client_id: &str, topics: Array) -> Option<Array>;
+    fn claim(
+        this: &BrokerFaults,
+        id: u32,
+        client_id: &str,
+        group_id: Option<&str>,
+        topic: Option<&str>,
+        partition: Option<i32>,
+    ) -> bool;
+
+    type Rule;
+    #[wasm_bindgen(method, getter)]
+    fn id(this: &Rule) -> u32;
+    /// Of the error; 0 for none.
+    #[wasm_bindgen(method, getter)]
+    fn code(this: &Rule) -> i16;
+    #[wasm_bindgen(method, getter, js_name = delayMs)]
+    fn delay_ms(this: &Rule) -> Option<u32>;
+    #[wasm_bindgen(method, getter, js_name = clientId)]
+    fn client_id(this: &Rule) -> Option<String>;
+    #[wasm_bindgen(method, getter, js_name = groupId)]
+    fn group_id(this: &Rule) -> Option<String>;
+    #[wasm_bindgen(method, getter)]
+    fn topic(this: &Rule) -> Option<String>;
+    #[wasm_bindgen(method, getter)]
+    fn partition(this: &Rule) -> Option<i32>;
 }
 
 thread_local! {
-    static ORDERS: RefCell<Option<FaultOrders>> = const { RefCell::new(None) };
+    static FAULTS: RefCell<Option<BrokerFaults>> = const { RefCell::new(None) };
 }
 
-/// Gives this worker's broker its orders.
-#[wasm_bindgen(js_name = useFaultOrders)]
-pub fn use_fault_orders(orders: FaultOrders) {
-    ORDERS.set(Some(orders));
+/// Gives this worker's broker its faults.
+#[wasm_bindgen(js_name = useFaults)]
+pub fn use_faults(faults: BrokerFaults) {
+    FAULTS.set(Some(faults));
 }
 
-pub const SOURCE: FaultSource = FaultSource {
-    concerns: |api| ORDERS.with_borrow(|orders| orders.as_ref().is_some_and(|it| it.concerns(api as i16))),
-    take: |api, client_id, topics| {
-        let topics = topics.iter().map(|topic| wasm_bindgen::JsValue::from_str(topic)).collect();
-        let taken = ORDERS.with_borrow(|orders| orders.as_ref()?.take(api as i16, client_id, topics))?;
-        Some(match (taken.get(0).as_f64()? as i16, taken.get(1).as_f64()? as u64) {
-            (0, 0) => Fault::LostResponse,
-            (0, ms) => Fault::Delay(Duration::from_millis(ms)),
-            (code, _) => Fault::Error(ErrorCode::try_from_code(code)?),
-        })
+pub const RULES: FaultRules = FaultRules {
+    pending: |api| {
+        let rules = FAULTS.with_borrow(|faults| faults.as_ref()?.pending(api as i16));
+        rules.iter().flatten().map(rule_of).collect()
+    },
+    claim: |rule, hit| {
+        let claim =
+            |it: &BrokerFaults| it.claim(rule.id, hit.client_id, hit.group_id, hit.topic, hit.partition);
+        FAULTS.with_borrow(|faults| faults.as_ref().is_some_and(claim))
     },
 };
+
+fn rule_of(given: &Rule) -> FaultRule {
+    let fault = match (ErrorCode::try_from_code(given.code()), given.delay_ms()) {
+        (Some(error), _) => Fault::Error(error),
+        (None, Some(ms)) => Fault::Delay(Duration::from_millis(ms.into())),
+        (None, None) => Fault::LostResponse,
+    };
+    let mut rule = FaultRule::new(given.id(), fault);
+    (rule.client_id, rule.group_id) = (given.client_id(), given.group_id());
+    (rule.topic, rule.partition) = (given.topic(), given.partition());
+    rule
+}
+
+/// True if a fault with these filters can match a request of the API.
+#[wasm_bindgen(js_name = faultCanMatch)]
+pub fn fault_can_match(api: i16, group: bool, topic: bool, partition: bool) -> bool {
+    ApiKey::try_from(api).map(FaultFilters::of).is_ok_and(|has| {
+        (has.group || !group)
+            && (has.topic || !topic)
+            && (has.partition || !partition)
+            && (has.topic_of_group || !(group && topic))
+    })
+}
 
 /// The key of a clients' API, such as `Produce`.
 #[wasm_bindgen(js_name = apiKeyNamed)]

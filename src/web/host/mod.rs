@@ -104,7 +104,7 @@ impl BrokerHost {
         let (store, opened) = opened.map_err(|reason| crate::client::coded_error(&reason))?;
         let mut broker = Broker::new(broker_config, opened, clock::seed(), clock::now());
         broker.watch_senders();
-        broker.set_fault_source(faults::SOURCE);
+        broker.set_fault_rules(faults::RULES);
         let inner = Rc::new_cyclic(|this| Inner {
             broker: RefCell::new(broker),
             store,

@@ -16,10 +16,10 @@ use tabmq::sim::{ClientConn, ToClient};
 use tabmq::time::Duration;
 use tabmq::types::{BrokerId, Uuid};
 
-const TOPIC: &str = "orders";
+pub(super) const TOPIC: &str = "orders";
 const GROUP: &str = "readers";
 
-fn text(value: &str) -> StrBytes {
+pub(super) fn text(value: &str) -> StrBytes {
     StrBytes::from_string(value.to_owned())
 }
 
@@ -27,7 +27,7 @@ fn topic_name(value: &str) -> TopicName {
     TopicName(text(value))
 }
 
-fn served() -> impl Iterator<Item = (ApiKey, i16)> {
+pub(super) fn served() -> impl Iterator<Item = (ApiKey, i16)> {
     let keys = (0..200).filter_map(|key| ApiKey::try_from(key).ok());
     let keys = keys.filter(|key| caller_of(*key) != Caller::Peer);
     keys.flat_map(|key| {
@@ -52,15 +52,15 @@ fn cluster() -> (Bench, Uuid) {
 }
 
 /// The names in requests: of existing things, or of things that don't exist.
-struct Named<'a> {
-    topic: &'a str,
-    id: Uuid,
-    group: String,
-    broker: i32,
+pub(super) struct Named<'a> {
+    pub topic: &'a str,
+    pub id: Uuid,
+    pub group: String,
+    pub broker: i32,
 }
 
 /// A request of the API `key` with all fields of `version`.
-fn request(key: ApiKey, version: i16, named: &Named<'_>) -> Request {
+pub(super) fn request(key: ApiKey, version: i16, named: &Named<'_>) -> Request {
     let topic = topic_name(named.topic);
     let group = GroupId(text(&named.group));
     // Requests that create something use a different name in each version.

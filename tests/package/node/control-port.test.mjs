@@ -11,7 +11,7 @@ async function start(t, ...flags) {
   await until('the command is ready', () => /^ready$/m.test(printed.out) || assert.equal(printed.err, ''))
   const [, url] = /^the control port is at (.*)$/m.exec(printed.out)
   /** @returns {Promise<[number, any]>} */
-  return async (line, body = undefined, headers = {}) => {
+  const call = async (line, body = undefined, headers = {}) => {
     const [method, path] = line.split(' ')
     const sent = request(url + path, { method, headers })
     sent.end(body?.constructor === Object ? JSON.stringify(body) : body)
@@ -22,6 +22,7 @@ async function start(t, ...flags) {
       response.headers['content-type'] === 'application/zip' ? bytes : JSON.parse(`${bytes}`),
     ]
   }
+  return Object.assign(call, { url })
 }
 
 test('a test crashes, pauses and cuts off brokers, orders an error, and resets and restores the cluster', async (t) => {
@@ -81,6 +82,44 @@ test('the port refuses other hosts, pages, strangers and wrong requests, and say
     assert.deepEqual([got, reason.test(error)], [status, true], `${line}: ${error}`)
   }
   assert.equal((await call('GET /ready', '', login('app:se:cret')))[0], 200)
+})
+
+test('a test waits until a fault has fired, and the wait ends when the fault is removed', async (t) => {
+  const call = await start(t, '--topic', 'orders:2')
+  const kafka = await connectKafka({ brokers: [(await call('GET /ready'))[1].bootstrapServers], clientId: 'app' })
+  defer(t, () => kafka.close())
+  const inject = async (fault) => {
+    const response = await fetch(`${call.url}/faults`, { method: 'POST', body: JSON.stringify(fault) })
+    return response.headers.get('location')
+  }
+  const path = await inject({ api: 'Produce', topic: 'orders', partition: 1, error: 'NOT_ENOUGH_REPLICAS', count: 2 })
+  assert.deepEqual(await call(`GET ${path}`), [200, { pending: true, hitCount: 0, hits: [] }])
+  const waiting = call(`GET ${path}/fired?count=2`)
+  await kafka.producer().send({ topic: 'orders', messages: [{ value: 'x', partition: 1 }] })
+  const hits = Array(2).fill({ broker: 1, clientId: 'app', topic: 'orders', partition: 1 })
+  assert.deepEqual(await waiting, [200, { pending: false, hitCount: 2, hits }])
+  assert.equal((await call(`GET ${path}/fired`))[0], 200)
+
+  const never = { api: 'JoinGroup', groupId: 'nobody', loseResponse: true }
+  const other = await inject(never)
+  for (const [status, reason, query] of /** @type {const} */ ([
+    [408, /0 of 1 times/, 'timeout=5'],
+    [400, /^count: /, 'count=2'],
+    [400, /^timeout: /, 'timeout=soon'],
+    [400, /^times: /, 'times=1'],
+  ])) {
+    const [got, { error }] = await call(`GET ${other}/fired?${query}`)
+    assert.deepEqual([got, reason.test(error)], [status, true], `${query}: ${error}`)
+  }
+  assert.deepEqual(await call('GET /faults/99/fired'), [404, { error: 'There is no fault 99.' }])
+  for (const line of ['DELETE PATH', 'DELETE /faults', 'POST /reset']) {
+    const own = await inject(never)
+    const [[status]] = await Promise.all([call(`GET ${own}/fired?timeout=3600000`), call(line.replace('PATH', own))])
+    assert.equal(status, 409, line)
+    assert.equal((await call(`GET ${other}`))[1].pending, line === 'DELETE PATH')
+  }
+
+  assert.deepEqual(await call('GET /faults'), [200, []])
 })
 
 test("a fault takes kafkajs's name of an error, and a snapshot without a broker is refused at once", async (t) => {

@@ -1,70 +1,135 @@
-// The injected faults, in memory that the brokers' threads share with the cluster's owner. So all brokers count down the
-// same number, and a fault holds as soon as it is written, also for a broker that is paused or starts later.
+// The injected faults, in memory that the brokers' threads share with the cluster's owner. So all brokers count the same
+// hits, a fault holds as soon as it is written, and the owner knows of a hit before the client gets its response.
 
 export const FAULTS_MAX = 100
-/** The largest count. It stands for a fault without an end. */
-export const ENDLESS = 0xfffff
-const TEXT_BYTES = 2048
-/** A slot's numbers. Its state is the count that is left, and above `ENDLESS` a number that changes with each use. */
-const [STATE, API, LENGTH, NUMBERS] = [0, 1, 2, 3]
-/** The last number counts the slots that are in use. */
+/** The number of hits whose details are kept, for each fault. */
+const DETAILS_MAX = 50
+const [RULE_BYTES, HIT_BYTES] = [9216, 512]
+
+/** A slot's state is the number of hits, the flag `PENDING`, and above them the low bits of its rule's id. */
+const [HITS, PENDING, ID_SHIFT] = [0xfffff, 0x100000, 21]
+/** A slot's numbers. The lengths of the hits' texts follow the rule's; a length is 0 until its text is written. */
+const [STATE, API, RULE_LENGTH, HIT_LENGTHS, NUMBERS] = [0, 1, 2, 3, 3 + DETAILS_MAX]
+const SLOT_BYTES = RULE_BYTES + DETAILS_MAX * HIT_BYTES
+/** The last number counts the slots that may have a pending rule. */
 const USED = FAULTS_MAX * NUMBERS
 
 /**
- * @typedef {Object} Order
- * @property {number} id rises with each one
- * @property {number} code of the error; 0 for none
- * @property {import('../index.js').Fault} fault
+ * A fault as src/web/host/faults.rs reads it. `id` rises with each one, and `code` is that of the error, or 0.
+ * @typedef {import('../index.js').Fault & { id: number, code: number }} Rule
+ * @typedef {import('../index.js').FaultHit} Hit
  */
+
+/** @param {unknown} value */
+const encode = (value) => new TextEncoder().encode(JSON.stringify(value))
 
 export class FaultSlots {
   /** @type {Int32Array} */ #numbers
   #texts
 
   /** @param {SharedArrayBuffer} [buffer] */
-  constructor(buffer = new SharedArrayBuffer(4 * (USED + 1) + FAULTS_MAX * TEXT_BYTES)) {
+  constructor(buffer = new SharedArrayBuffer(4 * (USED + 1) + FAULTS_MAX * SLOT_BYTES)) {
     this.buffer = buffer
     this.#numbers = new Int32Array(buffer, 0, USED + 1)
     this.#texts = new Uint8Array(buffer, 4 * (USED + 1))
   }
 
-  /** Only for the owner. False if all slots are in use. @param {number} api @param {number} count @param {Order} order */
-  add(api, count, order) {
-    let slot = 0
-    while (slot < FAULTS_MAX && this.#state(slot) & ENDLESS) slot++
-    if (slot === FAULTS_MAX) return false
-    const text = new TextEncoder().encode(JSON.stringify(order))
-    this.#texts.set(text, slot * TEXT_BYTES)
-    this.#numbers.set([api, text.length], slot * NUMBERS + API)
-    Atomics.store(this.#numbers, slot * NUMBERS + STATE, (order.id * (ENDLESS + 1)) | count)
+  /** Only for the owner: a slot that no broker writes to any more. */
+  freeSlot() {
+    for (let slot = 0; slot < FAULTS_MAX; slot++) if (!this.isPending(slot) && this.hasDetails(slot)) return slot
+    return undefined
+  }
+
+  /** Only for the owner. @param {number} slot @param {number} api @param {Rule} rule */
+  write(slot, api, rule) {
+    const [text, at] = [encode(rule), slot * NUMBERS]
+    this.#texts.set(text, slot * SLOT_BYTES)
+    this.#numbers.set([api, text.length], at + API)
+    this.#numbers.fill(0, at + HIT_LENGTHS, at + NUMBERS)
+    Atomics.store(this.#numbers, at + STATE, (rule.id << ID_SHIFT) | PENDING)
     Atomics.store(this.#numbers, USED, Math.max(slot + 1, this.#numbers[USED]))
-    return true
+  }
+
+  /** Only for the owner. The slot keeps its hits. @param {number} slot */
+  clear(slot) {
+    Atomics.and(this.#numbers, slot * NUMBERS + STATE, ~PENDING)
   }
 
   /** Only for the owner. */
-  clear() {
-    for (let slot = 0; slot < FAULTS_MAX; slot++) Atomics.store(this.#numbers, slot * NUMBERS + STATE, 0)
+  clearAll() {
+    for (let slot = 0; slot < FAULTS_MAX; slot++) this.clear(slot)
     Atomics.store(this.#numbers, USED, 0)
   }
 
-  /** The orders with a count left, oldest first. @param {number} [api] only those of this API */
+  /** The pending rules, oldest first. @param {number} [api] only those of this API */
   pending(api) {
-    /** @type {(Order & { slot: number, state: number })[]} */ const orders = []
+    /** @type {{ rule: Rule, slot: number, hitCount: number }[]} */ const found = []
     for (let slot = 0; slot < Atomics.load(this.#numbers, USED); slot++) {
       const [state, at] = [this.#state(slot), slot * NUMBERS]
-      if (!(state & ENDLESS) || (api !== undefined && this.#numbers[at + API] !== api)) continue
-      const text = this.#texts.slice(slot * TEXT_BYTES, slot * TEXT_BYTES + this.#numbers[at + LENGTH])
-      // Otherwise the slot has got another order meanwhile, and the text may be torn.
-      const isWhole = (this.#state(slot) | ENDLESS) === (state | ENDLESS) && this.#state(slot) & ENDLESS
-      if (isWhole) orders.push({ ...JSON.parse(new TextDecoder().decode(text)), slot, state })
+      if (!(state & PENDING) || (api !== undefined && this.#numbers[at + API] !== api)) continue
+      const text = this.#text(slot * SLOT_BYTES, this.#numbers[at + RULE_LENGTH])
+      // Otherwise the slot may have got another rule meanwhile, and the text may be torn.
+      const isWhole = (this.#state(slot) | HITS) === (state | HITS)
+      if (isWhole) found.push({ rule: JSON.parse(text), slot, hitCount: state & HITS })
     }
-    return orders.sort((one, other) => one.id - other.id)
+    return found.sort((one, other) => one.rule.id - other.rule.id)
   }
 
-  /** Counts an order down. False if another broker has done so since `pending`. @param {{ slot: number, state: number }} order */
-  countDown({ slot, state }) {
-    if ((state & ENDLESS) === ENDLESS) return true
-    return Atomics.compareExchange(this.#numbers, slot * NUMBERS + STATE, state, state - 1) === state
+  /** Counts a hit. False if the rule is no longer pending. @param {{ rule: Rule, slot: number }} found @param {Hit} hit */
+  claim({ rule, slot }, hit) {
+    for (;;) {
+      const state = this.#state(slot)
+      if ((state & ~HITS) !== ((rule.id << ID_SHIFT) | PENDING)) return false
+      const before = state & HITS
+      const next = (before === HITS ? state : state + 1) & (before + 1 === rule.count ? ~PENDING : ~0)
+      if (Atomics.compareExchange(this.#numbers, slot * NUMBERS + STATE, state, next) !== state) continue
+      if (before < DETAILS_MAX) this.#writeHit(slot, before, hit)
+      return true
+    }
+  }
+
+  /** @param {number} slot */
+  isPending(slot) {
+    return (this.#state(slot) & PENDING) !== 0
+  }
+
+  /** False in the moment between counting a hit and writing its details. @param {number} slot */
+  hasDetails(slot) {
+    return this.#hitLengths(slot, this.#state(slot)).every((length) => length > 0)
+  }
+
+  /** @param {number} slot @returns {import('../index.js').FaultStatus} */
+  status(slot) {
+    const state = this.#state(slot)
+    const hits = this.#hitLengths(slot, state).flatMap((length, index) =>
+      length > 0 ? JSON.parse(this.#text(hitAt(slot, index), length)) : [],
+    )
+    return { pending: (state & PENDING) !== 0, hitCount: state & HITS, hits }
+  }
+
+  /** @param {number} slot @param {number} index @param {Hit} hit */
+  #writeHit(slot, index, hit) {
+    let text = encode(hit)
+    for (let max = HIT_BYTES / 2; text.length > HIT_BYTES; max /= 2)
+      text = encode({
+        ...hit,
+        clientId: hit.clientId.slice(0, max),
+        groupId: hit.groupId?.slice(0, max),
+        topic: hit.topic?.slice(0, max),
+      })
+    this.#texts.set(text, hitAt(slot, index))
+    Atomics.store(this.#numbers, slot * NUMBERS + HIT_LENGTHS + index, text.length)
+  }
+
+  /** @param {number} slot @param {number} state */
+  #hitLengths(slot, state) {
+    const length = Math.min(state & HITS, DETAILS_MAX)
+    return Array.from({ length }, (_, index) => Atomics.load(this.#numbers, slot * NUMBERS + HIT_LENGTHS + index))
+  }
+
+  /** @param {number} at @param {number} length */
+  #text(at, length) {
+    return new TextDecoder().decode(this.#texts.slice(at, at + length))
   }
 
   /** @param {number} slot */
@@ -73,21 +138,26 @@ export class FaultSlots {
   }
 }
 
-/** In a broker's thread: what src/web/host/faults.rs asks. @param {SharedArrayBuffer} buffer @param {number} id */
-export function faultOrders(buffer, id) {
+/** @param {number} slot @param {number} index */
+const hitAt = (slot, index) => slot * SLOT_BYTES + RULE_BYTES + index * HIT_BYTES
+
+/** True if a status lacks the details of a hit that a broker is still writing. @param {import('../index.js').FaultStatus} status */
+export const lacksDetails = ({ hitCount, hits }) => hits.length < Math.min(hitCount, DETAILS_MAX)
+
+/** In a broker's thread: what src/web/host/faults.rs asks. @param {SharedArrayBuffer} buffer @param {number} broker */
+export function brokerFaults(buffer, broker) {
   const slots = new FaultSlots(buffer)
-  const own = (/** @type {number} */ api) => slots.pending(api).filter(({ fault }) => (fault.broker ?? id) === id)
+  /** Those of the current request. @type {ReturnType<FaultSlots['pending']>} */ let found = []
   return {
-    concerns: (/** @type {number} */ api) => own(api).length > 0,
-    /** @param {number} api @param {string} client @param {string[]} topics */
-    take(api, client, topics) {
-      for (;;) {
-        const order = own(api).find(
-          ({ fault: { topic, clientId = client } }) => clientId === client && (!topic || topics.includes(topic)),
-        )
-        if (!order) return undefined
-        if (slots.countDown(order)) return [order.code, order.fault.delayMs ?? 0]
-      }
+    /** @param {number} api */
+    pending(api) {
+      found = slots.pending(api).filter(({ rule }) => (rule.broker ?? broker) === broker)
+      return found.length > 0 ? found.map(({ rule }) => rule) : undefined
+    },
+    /** @param {number} id @param {string} clientId @param {string} [groupId] @param {string} [topic] @param {number} [partition] */
+    claim(id, clientId, groupId, topic, partition) {
+      const own = found.find(({ rule }) => rule.id === id)
+      return own !== undefined && slots.claim(own, { broker, clientId, groupId, topic, partition })
     },
   }
 }

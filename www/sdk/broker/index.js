@@ -1,5 +1,5 @@
 // The JavaScript beside a broker's wasm, in its worker. The page uses it to freeze a broker and to free its space.
-export { ENDLESS, FAULTS_MAX, FaultSlots, faultOrders } from './faults.js'
+export { FAULTS_MAX, FaultSlots, brokerFaults, lacksDetails } from './faults.js'
 export { freeze, standStill, thaw } from './freeze.js'
 export { confirmHalt, haltAll } from './halt.js'
 export { headroom } from './memory-growth.js'

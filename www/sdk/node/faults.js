@@ -1,10 +1,26 @@
-// `cluster.injectFault`: checks a fault, and writes it where the brokers look.
-import { apiKeyNamed, errorCodeNamed } from '../tabmq.js'
-import { INT_MAX, TabmqOptionError, anything, by, check, flag, text, topicOf, whole } from '../base/index.js'
-import { ENDLESS, FAULTS_MAX, FaultSlots } from '../broker/index.js'
+// `cluster.injectFault`: checks a fault, writes it where the brokers look, and reports its hits.
+import { apiKeyNamed, errorCodeNamed, faultCanMatch } from '../tabmq.js'
+import {
+  DAY_MS,
+  INT_MAX,
+  KafkaJSNonRetriableError,
+  KafkaJSTimeout,
+  TabmqOptionError,
+  abortSignal,
+  anything,
+  by,
+  check,
+  flag,
+  text,
+  topicOf,
+  whole,
+} from '../base/index.js'
+import { sleep } from '../platform/index.js'
+import { FAULTS_MAX, FaultSlots, lacksDetails } from '../broker/index.js'
 
-/** The APIs whose topics the brokers tell. */
-const WITH_TOPICS = ['Produce', 'Fetch', 'ListOffsets', 'Metadata', 'OffsetCommit', 'CreateTopics']
+/** @typedef {import('../index.js').Fault} Fault */
+/** @typedef {import('../index.js').FaultStatus} FaultStatus */
+
 /** The names that kafkajs and librdkafka still have for Kafka's errors. */
 const OLD_NAMES = new Map([
   ['NOT_LEADER_FOR_PARTITION', 'NOT_LEADER_OR_FOLLOWER'],
@@ -13,11 +29,17 @@ const OLD_NAMES = new Map([
   ['NOT_COORDINATOR_FOR_GROUP', 'NOT_COORDINATOR'],
 ])
 const COUNT_MAX = 1_000_000
-const CLIENT_ID_MAX = 255
+const [CLIENT_ID_MAX, GROUP_ID_MAX] = [255, 1000]
+/** How often a wait looks at the shared memory. Its timer also keeps the process alive. */
+const LOOK_MS = 2
+/** How long a wait gives a broker to write the details of a hit that it has counted. It may have been killed in between. */
+const DETAILS_MS = 1000
 
 const OPTIONS = {
   api: { ...text, want: "the name of a Kafka API, such as 'Produce'" },
   topic: anything,
+  partition: whole(0, INT_MAX),
+  groupId: anything,
   clientId: anything,
   broker: whole(0, INT_MAX),
   count: anything,
@@ -25,52 +47,123 @@ const OPTIONS = {
   delayMs: whole(1, 3_600_000),
   loseResponse: by(flag, false),
 }
+const WAIT_OPTIONS = { count: by(whole(1, COUNT_MAX), 1), timeout: by(whole(0, DAY_MS), 30_000), signal: abortSignal }
 
 export const newFaults = () => new Faults()
 
 export class Faults {
   #slots = new FaultSlots()
   #lastId = 0
+  /** For each slot, a function that takes its last fault's hits out of it. @type {(() => void)[]} */ #release = []
   /** For the brokers' threads. */
   buffer = this.#slots.buffer
 
-  /** @param {unknown} given @param {number[]} brokers */
-  add(given, brokers) {
-    const { count = 1, ...fault } = check(given, OPTIONS)
-    const { api, topic, clientId, broker, error, delayMs, loseResponse } = fault
-    const key = apiKeyNamed(api) ?? refuse('api', `must be ${OPTIONS.api.want}`)
-    if (topic !== undefined && topicOf(topic) && !WITH_TOPICS.includes(api))
-      refuse('topic', `can be given only with ${WITH_TOPICS.join(', ')}`)
-    if (clientId !== undefined && (typeof clientId !== 'string' || clientId.length > CLIENT_ID_MAX))
-      refuse('clientId', `must be a text of at most ${CLIENT_ID_MAX} characters`)
-    if (broker !== undefined && !brokers.includes(broker)) refuse('broker', `there is no broker ${broker}`)
-    if (count !== 'always' && !whole(1, COUNT_MAX).check(count))
-      refuse('count', `must be a whole number from 1 to ${COUNT_MAX}, or 'always'`)
-    if ([error !== undefined, delayMs !== undefined, loseResponse].filter(Boolean).length !== 1)
-      refuse('error', 'a fault has exactly one of error, delayMs and loseResponse')
-    const code = error === undefined ? 0 : text.check(error) && errorCodeNamed(OLD_NAMES.get(error) ?? error)
-    if (error !== undefined && !code)
-      refuse('error', "must be the name of a Kafka error, such as 'NOT_ENOUGH_REPLICAS'")
-    const order = {
-      id: ++this.#lastId,
-      code: Number(code),
-      fault: { ...fault, loseResponse: loseResponse || undefined },
-    }
-    if (!this.#slots.add(key, count === 'always' ? ENDLESS : count, order))
-      refuse('count', `at most ${FAULTS_MAX} faults can be pending`)
+  /** @param {unknown} given @param {number[]} brokers @param {AbortSignal} closed */
+  add(given, brokers, closed) {
+    const { key, code, fault } = checkFault(given, brokers)
+    const slots = this.#slots
+    const slot = slots.freeSlot() ?? refuse('count', `at most ${FAULTS_MAX} faults can be pending`)
+    this.#release[slot]?.()
+    slots.write(slot, key, { ...fault, id: ++this.#lastId, code })
+    /** @type {FaultStatus | undefined} */ let final
+    this.#release[slot] = () => (final = slots.status(slot))
+    const status = () => (final ? { ...final, hits: final.hits.map((hit) => ({ ...hit })) } : slots.status(slot))
+    const handle = new InjectedFault(fault, { status, clear: () => final ?? slots.clear(slot), closed })
+    return /** @type {InjectedFault & void} */ (handle)
   }
 
-  /** @returns {import('../index.js').Fault[]} */
+  /** @returns {Fault[]} */
   list() {
-    return this.#slots.pending().map(({ fault, state }) => {
-      const left = state & ENDLESS
-      return { ...fault, count: left === ENDLESS ? 'always' : left }
-    })
+    return this.#slots.pending().map(({ rule: { id: _id, code: _code, ...fault }, hitCount }) => ({
+      ...fault,
+      count: fault.count === 'always' ? fault.count : Number(fault.count) - hitCount,
+    }))
   }
 
   clear() {
-    this.#slots.clear()
+    this.#slots.clearAll()
   }
+}
+
+/** It has no `then` and no fields, so awaiting it or sending it to another thread has no effect. */
+class InjectedFault {
+  #fault
+  #slot
+
+  /** @param {Fault} fault @param {{ status: () => FaultStatus, clear: () => unknown, closed: AbortSignal }} slot */
+  constructor(fault, slot) {
+    this.#fault = fault
+    this.#slot = slot
+  }
+
+  status() {
+    const status = this.#slot.status()
+    return { ...status, pending: status.pending && !this.#slot.closed.aborted }
+  }
+
+  clear() {
+    this.#slot.clear()
+  }
+
+  /** @param {import('../index.js').FiredOptions} [given] */
+  async fired(given = {}) {
+    const { count, timeout, signal } = check(given, WAIT_OPTIONS)
+    const [{ api, count: limit }, { closed }] = [this.#fault, this.#slot]
+    if (limit !== 'always' && count > Number(limit)) refuse('count', `must be at most ${limit}, the count of the fault`)
+    const deadline = performance.now() + timeout
+    for (;;) {
+      signal?.throwIfAborted()
+      const { pending, hitCount } = this.status()
+      if (hitCount >= count) return this.#statusWithDetails()
+      closed.throwIfAborted()
+      const progress = `it had fired ${hitCount} of ${count} times`
+      if (!pending) throw new KafkaJSNonRetriableError(`The fault for ${api} was cleared when ${progress}`)
+      if (performance.now() >= deadline)
+        throw new KafkaJSTimeout(`The wait for the fault for ${api} ended after ${timeout} ms, when ${progress}`)
+      await sleep(LOOK_MS, closed)
+    }
+  }
+
+  async #statusWithDetails() {
+    const [deadline, { closed }] = [performance.now() + DETAILS_MS, this.#slot]
+    for (;;) {
+      const status = this.status()
+      if (!lacksDetails(status) || closed.aborted || performance.now() >= deadline) return status
+      await sleep(LOOK_MS, closed)
+    }
+  }
+
+  get [Symbol.toStringTag]() {
+    return 'InjectedFault'
+  }
+}
+
+/** @param {unknown} given @param {number[]} brokers @returns {{ key: number, code: number, fault: Fault }} */
+function checkFault(given, brokers) {
+  const { count = 1, ...fault } = check(given, OPTIONS)
+  const { api, topic, partition, groupId, clientId, broker, error, delayMs, loseResponse } = fault
+  const key = apiKeyNamed(api) ?? refuse('api', `must be ${OPTIONS.api.want}`)
+  if (topic !== undefined) topicOf(topic)
+  if (groupId !== undefined && (typeof groupId !== 'string' || groupId === '' || groupId.length > GROUP_ID_MAX))
+    refuse('groupId', `must be a text of 1 to ${GROUP_ID_MAX} characters`)
+  if (topic !== undefined && !faultCanMatch(key, false, true, false))
+    refuse('topic', `can't match, because ${api} requests name no topic`)
+  if (partition !== undefined && !faultCanMatch(key, false, false, true))
+    refuse('partition', `can't match, because ${api} has no partitions that fail on their own`)
+  if (groupId !== undefined && !faultCanMatch(key, true, false, false))
+    refuse('groupId', `can't match, because ${api} requests name no group; use clientId to select a client`)
+  if (groupId !== undefined && topic !== undefined && !faultCanMatch(key, true, true, false))
+    refuse('groupId', `can't match together with topic, because a resource of ${api} is either a group or a topic`)
+  if (clientId !== undefined && (typeof clientId !== 'string' || clientId.length > CLIENT_ID_MAX))
+    refuse('clientId', `must be a text of at most ${CLIENT_ID_MAX} characters`)
+  if (broker !== undefined && !brokers.includes(broker)) refuse('broker', `there is no broker ${broker}`)
+  if (count !== 'always' && !whole(1, COUNT_MAX).check(count))
+    refuse('count', `must be a whole number from 1 to ${COUNT_MAX}, or 'always'`)
+  if ([error !== undefined, delayMs !== undefined, loseResponse].filter(Boolean).length !== 1)
+    refuse('error', 'a fault has exactly one of error, delayMs and loseResponse')
+  const code = error === undefined ? 0 : text.check(error) && errorCodeNamed(OLD_NAMES.get(error) ?? error)
+  if (error !== undefined && !code) refuse('error', "must be the name of a Kafka error, such as 'NOT_ENOUGH_REPLICAS'")
+  return { key, code: Number(code), fault: { ...fault, loseResponse: loseResponse || undefined, count } }
 }
 
 /** @param {string} option @param {string} why @returns {never} */

@@ -255,7 +255,7 @@ export class ClusterTab {
   /** Lets the next requests of clients fail, wait, or lose their response. @type {Api['injectFault']} */
   injectFault(fault) {
     if (!this.#faults) throw new KafkaJSNonRetriableError('injectFault works in Node only, where the brokers run')
-    this.#faults.add(fault, [...this.model.brokers.keys()])
+    return this.#faults.add(fault, [...this.model.brokers.keys()], this.closed)
   }
 
   /** @type {Api['pendingFaults']} */

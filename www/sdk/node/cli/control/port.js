@@ -14,6 +14,8 @@ const CONNECTIONS_MAX = 1000
 /**
  * @typedef {Object} Call
  * @property {number[]} ids the numbers in the path
+ * @property {URLSearchParams} query
+ * @property {AbortSignal} signal aborted when the client has gone
  * @property {() => Promise<Uint8Array>} file
  * @property {<T>() => Promise<T>} json an empty body is an empty object
  * @typedef {Record<string, (call: Call) => unknown>} Routes by method and path, as in `POST /brokers/ID/kill`
@@ -28,6 +30,18 @@ export class Refusal extends Error {
   }
 }
 
+/** The answer to a request that has created something: an empty object, and a path in the Location header. */
+export class Located {
+  /** @param {string} path */
+  constructor(path) {
+    this.path = path
+  }
+
+  toJSON() {
+    return {}
+  }
+}
+
 /** The status for the errors of the package that the request has caused. @type {Record<string, number>} */
 const STATUS = { TabmqOptionError: 400, TabmqFileError: 400, TabmqSnapshotError: 400 }
 
@@ -39,7 +53,9 @@ export async function openControlPort(routes, { port, users, tls }) {
   const security = new Security(checkSecurity({ tls }))
   const logins = users && Object.entries(users).map(([name, password]) => digest(`${name}:${password}`))
   const server = security.createHttpServer({ headersTimeout: 10000 }, async (request, response) => {
-    const [status, result] = await answer(routes, request, logins).then(
+    const gone = new AbortController()
+    response.on('close', () => gone.abort())
+    const [status, result] = await answer(routes, request, gone.signal, logins).then(
       (result) => [200, result ?? {}],
       (error) => [error.status ?? STATUS[error.name] ?? 500, { error: error.message }],
     )
@@ -50,6 +66,7 @@ export async function openControlPort(routes, { port, users, tls }) {
       'content-length': Buffer.byteLength(body),
       'cache-control': 'no-store',
       'x-content-type-options': 'nosniff',
+      ...(result instanceof Located && { location: result.path }),
       ...(status === 401 && { 'www-authenticate': 'Basic realm="tabmq"' }),
     })
     response.end(body)
@@ -61,15 +78,18 @@ export async function openControlPort(routes, { port, users, tls }) {
 /** @param {string | Uint8Array} login */
 const digest = (login) => createHash('sha256').update(login).digest()
 
-/** @param {Routes} routes @param {import('node:http').IncomingMessage} request @param {Buffer[]} [logins] */
-async function answer(routes, request, logins) {
+/**
+ * @param {Routes} routes @param {import('node:http').IncomingMessage} request @param {AbortSignal} signal
+ * @param {Buffer[]} [logins]
+ */
+async function answer(routes, request, signal, logins) {
   const { host = '', origin, authorization = '', 'sec-fetch-site': site = 'none' } = request.headers
   if (!isLocalName(nameIn(host))) throw new Refusal(403, 'This host name is not admitted. Use 127.0.0.1 or localhost.')
   if (origin !== undefined || site !== 'none') throw new Refusal(403, "Web pages can't use this port.")
   const login = digest(Buffer.from(/^basic +(\S+)$/i.exec(authorization)?.[1] ?? '', 'base64'))
   if (logins && !logins.some((known) => timingSafeEqual(known, login)))
     throw new Refusal(401, 'Log in as one of the users of --user, with basic authentication.')
-  const [path] = (request.url ?? '').split('?')
+  const [path, query] = (request.url ?? '').split('?')
   const pattern = path.replace(/\/\d{1,9}(?=\/|$)/g, '/ID')
   const names = Object.keys(routes)
   const name = `${request.method} ${pattern}`
@@ -81,6 +101,8 @@ async function answer(routes, request, logins) {
   }
   return routes[name]({
     ids: (path.match(/\d+/g) ?? []).map(Number),
+    query: new URLSearchParams(query),
+    signal,
     file: () => bodyOf(request, SNAPSHOT_BYTES_MAX),
     json: async () => objectIn(await bodyOf(request, JSON_BYTES_MAX)),
   })

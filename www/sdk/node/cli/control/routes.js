@@ -1,5 +1,6 @@
 // What the control port does with the cluster (docs/CLI.md).
 import { Refusal } from './port.js'
+import { faultRoutes } from './faults.js'
 import { checkHealth, problemsOf } from './health.js'
 
 /**
@@ -61,8 +62,6 @@ export function controlRoutes(cluster, { addresses, urls, snapshot, queues }) {
       if (from === to) throw new Refusal(400, 'A link is between two brokers.')
       cluster.setLink(known(from), known(to), await json())
     },
-    'GET /faults': () => cluster.pendingFaults(),
-    'POST /faults': async ({ json }) => cluster.injectFault(await json()),
-    'DELETE /faults': () => cluster.clearFaults(),
+    ...faultRoutes(cluster),
   }
 }

@@ -1,0 +1,250 @@
+//! Injected faults: a test makes clients' requests fail, get a late response, or lose their response.
+//!
+//! The host keeps the faults, because all brokers count down the same ones. An error for one partition, or for one group of
+//! a batched request, takes that part out of the request (`requests`). The broker serves the rest as usual, and the part
+//! returns in the response with its error (`responses`).
+
+mod requests;
+mod responses;
+mod rule;
+mod share_fetch;
+mod target;
+
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LogId, TopicId, TopicName};
+use tabmq_effects::{Reply, ReplyToken};
+use tabmq_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
+use tabmq_protocol::messages::{FetchRequest, FetchResponse};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, StrBytes};
+
+pub use requests::FaultFilters;
+pub use rule::{Fault, FaultHit, FaultRule, FaultRules};
+
+use super::{Asked, Broker};
+use responses::MESSAGE;
+use target::{Failure, Target, Topic};
+
+/// How a broker asks its host for faults, if they concern only whole requests.
+#[derive(Debug, Clone, Copy)]
+pub struct FaultSource {
+    /// False if no order is for this API.
+    pub concerns: fn(ApiKey) -> bool,
+    /// Takes the fault for a request of this API and client id, which names these topics.
+    pub take: fn(ApiKey, &str, Vec<String>) -> Option<Fault>,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Source {
+    Requests(FaultSource),
+    Rules(FaultRules),
+}
+
+/// The faults of one request.
+#[derive(Debug, Clone, Default)]
+struct Injected {
+    /// The parts that were taken out of it, in its order.
+    failures: Vec<Failure>,
+    /// The fault of the rest.
+    rest: Option<Fault>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Faults {
+    source: Option<Source>,
+    /// The requests that have no reply yet.
+    served: SortedMap<ReplyToken, Injected>,
+    delayed: Vec<(Instant, ReplyToken, Reply)>,
+}
+
+impl Faults {
+    /// What becomes of a reply now. `None` while it is delayed.
+    pub fn pass(&mut self, now: Instant, token: ReplyToken, mut reply: Reply) -> Option<Reply> {
+        let Some(Injected { failures, rest }) = self.served.remove(&token) else { return Some(reply) };
+        match (&mut reply, failures.first()) {
+            (Reply::Response(response), _) => failures.iter().for_each(|it| responses::add(response, it)),
+            // As in Kafka, a producer with acks=0 learns of an error by losing its connection.
+            (Reply::None, Some(failure)) => reply = Reply::Close(failure.error),
+            _ => {}
+        }
+        match rest {
+            Some(Fault::Delay(delay)) => {
+                self.delayed.push((now + delay, token, reply));
+                None
+            }
+            Some(Fault::LostResponse) => Some(Reply::Close(ErrorCode::NetworkException)),
+            Some(Fault::Error(_)) | None => Some(reply),
+        }
+    }
+
+    /// The partitions of a request that have got an error.
+    pub fn failed_partitions(&self, token: ReplyToken) -> Vec<LogId> {
+        let failures = self.served.get(&token).into_iter().flat_map(|injected| &injected.failures);
+        failures.filter_map(|failure| failure.target.log()).collect()
+    }
+
+    /// A delayed reply whose time has come.
+    pub fn pop_due(&mut self, now: Instant) -> Option<(ReplyToken, Reply)> {
+        let (_, token, reply) =
+            self.delayed.swap_remove(self.delayed.iter().position(|(at, ..)| *at <= now)?);
+        Some((token, reply))
+    }
+
+    pub fn next_deadline(&self) -> Option<Instant> {
+        self.delayed.iter().map(|(at, ..)| *at).min()
+    }
+}
+
+impl Broker {
+    /// From now on the broker asks `source` about each request of a client.
+    pub fn set_fault_source(&mut self, source: FaultSource) {
+        self.faults.source = Some(Source::Requests(source));
+    }
+
+    /// Like `set_fault_source`, for faults that may name a partition or a group.
+    #[doc(hidden)]
+    pub fn set_fault_rules(&mut self, rules: FaultRules) {
+        self.faults.source = Some(Source::Rules(rules));
+    }
+
+    /// The reply for a request that is not to be carried out. Otherwise `body` loses the parts that have got an error.
+    pub(super) fn fault_for(&mut self, asked: &Asked, body: &mut Request) -> Option<Reply> {
+        let (source, api, client_id) = (self.faults.source?, body.key(), &asked.client.as_ref()?.client_id);
+        let injected = match source {
+            Source::Requests(source) => {
+                if !(source.concerns)(api) {
+                    return None;
+                }
+                if let Some(reply) = end_fetch_session(body) {
+                    return Some(reply);
+                }
+                let topics = self.targets_of(body).into_iter().filter_map(|target| target.topic);
+                let mut topics: Vec<String> = topics.map(|topic| topic.name.to_string()).collect();
+                topics.dedup();
+                Injected { failures: Vec::new(), rest: (source.take)(api, client_id, topics) }
+            }
+            Source::Rules(host) => {
+                let mut rules = (host.pending)(api);
+                rules.retain(|rule| rule.client_id.as_ref().is_none_or(|id| id == client_id));
+                if rules.is_empty() {
+                    return None;
+                }
+                if let Some(reply) = end_fetch_session(body) {
+                    return Some(reply);
+                }
+                self.apply(host, &rules, client_id, body)
+            }
+        };
+        let refusal = match injected.rest {
+            Some(Fault::Error(error)) => Some(refusal(body, asked.version, error)),
+            _ => None,
+        };
+        if injected.rest.is_some() || !injected.failures.is_empty() {
+            self.faults.served.insert(asked.token, injected);
+        }
+        refusal
+    }
+
+    /// Gives each part of a request the oldest fault that matches it.
+    fn apply(&self, host: FaultRules, rules: &[FaultRule], client_id: &str, body: &mut Request) -> Injected {
+        if let Request::ShareFetch(fetch) = body {
+            share_fetch::name_all(fetch, self.shares.session_partitions(fetch));
+        }
+        let mut left = self.targets_of(body);
+        let (mut partial, mut rest) = (Vec::new(), None);
+        for rule in rules {
+            let found = left.iter().find(|target| rule.matches(target));
+            if (found.is_none() && rule.has_filter()) || !(host.claim)(rule, &FaultHit::new(client_id, found))
+            {
+                continue;
+            }
+            left.retain(|target| !rule.covers(target));
+            match rule.fault {
+                Fault::Error(error) if rule.partition.is_some() || !left.is_empty() => {
+                    partial.push((rule, error))
+                }
+                fault => {
+                    rest = Some(fault);
+                    break;
+                }
+            }
+            if left.is_empty() {
+                break;
+            }
+        }
+        Injected { failures: self.take_out(body, &partial), rest }
+    }
+
+    /// Takes the groups and partitions that `errors` cover out of a request.
+    fn take_out(&self, body: &mut Request, errors: &[(&FaultRule, ErrorCode)]) -> Vec<Failure> {
+        let mut failures = Vec::new();
+        if errors.is_empty() {
+            return failures;
+        }
+        let acknowledged = share_fetch::acknowledged(body);
+        let mut keep = |target: Target| {
+            let target = self.resolved(target);
+            let is_for = |rule: &FaultRule| rule.partition == target.partition && rule.covers(&target);
+            let Some(&(_, error)) = errors.iter().find(|(rule, _)| is_for(rule)) else { return true };
+            let has_acknowledgements = target.log().is_some_and(|log| acknowledged.contains(&log));
+            failures.push(Failure { target, error, has_acknowledgements });
+            false
+        };
+        requests::retain_groups(body, &mut keep);
+        requests::retain_partitions(body, &mut |target| target.partition.is_none() || keep(target));
+        // As in Kafka, a fetch does not wait if a partition has an error.
+        match body {
+            // A session would lack the partitions that were taken out, and the client would never get their records.
+            Request::Fetch(fetch) => (fetch.session_epoch, fetch.max_wait_ms) = (-1, 0),
+            Request::ShareFetch(fetch) => {
+                share_fetch::name_all(fetch, failures.iter().filter_map(|it| it.target.log()).collect());
+                fetch.max_wait_ms = 0;
+            }
+            _ => {}
+        }
+        failures
+    }
+
+    fn targets_of(&self, body: &mut Request) -> Vec<Target> {
+        requests::targets(body).into_iter().map(|target| self.resolved(target)).collect()
+    }
+
+    /// A request names a topic either by its name or by its id. This adds the other, if the topic exists.
+    fn resolved(&self, mut target: Target) -> Target {
+        if let Some(Topic { name, id }) = &mut target.topic {
+            if !name.is_empty() {
+                *id = self.image.topic_id(&TopicName::from(name.as_str())).map_or(*id, |found| found.0);
+            } else if let Some(topic) = self.image.topic(TopicId(*id)) {
+                *name = StrBytes::from_string(topic.name.to_string());
+            }
+        }
+        target
+    }
+}
+
+/// A fetch within a session does not name its topics. After this error the client names them all.
+fn end_fetch_session(body: &Request) -> Option<Reply> {
+    let ended = FetchResponse::default().with_error_code(ErrorCode::FetchSessionIdNotFound.code());
+    matches!(body, Request::Fetch(fetch) if fetch.session_epoch > 0).then(|| Reply::Response(ended.into()))
+}
+
+fn refusal(body: &Request, version: i16, error: ErrorCode) -> Reply {
+    match body {
+        Request::Produce(produce) if produce.acks == 0 => Reply::Close(error),
+        Request::Fetch(fetch) => Reply::Response(refused_fetch(fetch, error).into()),
+        _ => Reply::Response(body.refuse(version, error, MESSAGE)),
+    }
+}
+
+/// Clients take an error of the whole response for one of the session, so each partition has it.
+fn refused_fetch(fetch: &FetchRequest, error: ErrorCode) -> FetchResponse {
+    let topics = fetch.topics.iter().map(|topic| {
+        let failed = PartitionData::default().with_error_code(error.code()).with_high_watermark(-1);
+        let partitions = topic.partitions.iter().map(|it| failed.clone().with_partition_index(it.partition));
+        FetchableTopicResponse::default()
+            .with_topic(topic.topic.clone())
+            .with_topic_id(topic.topic_id)
+            .with_partitions(partitions.collect())
+    });
+    FetchResponse::default().with_responses(topics.collect())
+}

@@ -1,0 +1,46 @@
+// The control port's routes for injected faults (docs/FAULTS.md).
+import { Located, Refusal } from './port.js'
+
+/** The number of faults whose paths stay valid. Beyond it, the oldest that is not pending is forgotten. */
+const KEPT_MAX = 10_000
+/** @type {Record<string, number>} */
+const STATUS = { KafkaJSTimeout: 408, KafkaJSNonRetriableError: 409 }
+
+/** @param {import('../../../index.js').Cluster} cluster @returns {import('./port.js').Routes} */
+export function faultRoutes(cluster) {
+  /** @type {Map<number, import('../../../index.js').InjectedFault>} */ const faults = new Map()
+  let lastId = 0
+
+  /** @param {number} id */
+  function known(id) {
+    const fault = faults.get(id)
+    if (!fault) throw new Refusal(404, `There is no fault ${id}.`)
+    return fault
+  }
+
+  /** @param {import('../../../index.js').Fault} fault */
+  function inject(fault) {
+    faults.set(lastId + 1, cluster.injectFault(fault))
+    for (const [id, old] of faults) {
+      if (faults.size <= KEPT_MAX) break
+      if (!old.status().pending) faults.delete(id)
+    }
+    return new Located(`/faults/${++lastId}`)
+  }
+
+  return {
+    'GET /faults': () => cluster.pendingFaults(),
+    'POST /faults': async ({ json }) => inject(await json()),
+    'DELETE /faults': () => cluster.clearFaults(),
+    'GET /faults/ID': ({ ids }) => known(ids[0]).status(),
+    'GET /faults/ID/fired': ({ ids, query, signal }) => {
+      const options = [...query].map(([name, value]) => [name, /^\d+$/.test(value) ? Number(value) : value])
+      return known(ids[0])
+        .fired({ signal, ...Object.fromEntries(options) })
+        .catch((error) => {
+          throw STATUS[error.name] ? new Refusal(STATUS[error.name], error.message) : error
+        })
+    },
+    'DELETE /faults/ID': ({ ids }) => known(ids[0]).clear(),
+  }
+}
