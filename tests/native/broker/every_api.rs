@@ -535,7 +535,8 @@ fn every_api_answers_in_each_of_its_versions() {
             }
         }
     }
-    assert_eq!(empties, BTreeSet::new());
+    // Here Kafka's is empty too: see tests/clients/kafka/logins/conversations.txt.
+    assert_eq!(empties, BTreeSet::from(["DescribeUserScramCredentials".to_owned()]));
 }
 
 /// Of an API that is served, Kafka's clients may use the newest version, and older clients the oldest.
