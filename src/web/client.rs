@@ -27,8 +27,8 @@ use tabmq_client::{
     PartitionMeta, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerReply, Strategy,
     TransactionalOptions, partition_of_key,
 };
-use tabmq_protocol::error::wire_name;
 use tabmq_protocol::ErrorCode;
+use tabmq_protocol::error::wire_name;
 
 use super::args::{FromJs, field};
 use super::clock;
