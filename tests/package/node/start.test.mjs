@@ -99,7 +99,10 @@ test('a wrong file or flag is refused without its secrets', async (t) => {
     [await file('ssl.key.password=\n  hunter2\n'), /line 2 is not NAME=VALUE/],
     [await file('environment:\n  KAFKA_A: "hunter2\n'), /line \d is not YAML/],
     [await file('environment: { KAFKA_A: hunter2'), /line \d is not YAML/],
-    [[...(await file('num.partition=1')), ...(await file(''))], /--config-file: Unknown config name: num.partition/],
+    [
+      [...(await file('num.partitions=1')), '--config', 'num.partition=1'],
+      /--config: Unknown config name: num.partition/,
+    ],
     [['--config', 'KAFKA_SSL_KEY_PASSWORD: hunter2=='], /--config needs NAME=VALUE/],
     [['--user', 'app', 'hunter2'], /no flag before it/],
     [['--tls-cert=-----BEGIN hunter2', '--tls-key=-----BEGIN hunter2'], /path of a file/],
