@@ -26,6 +26,7 @@ pub use crate::page::jms::scene::jms_scene;
 pub use crate::page::scene::scene;
 use crate::request::call::Call;
 use crate::request::login::Caller;
+use crate::request::rates::Rates;
 pub use crate::request::response::Response;
 use crate::request::url::Url;
 use crate::routes::Answer;
@@ -141,6 +142,7 @@ impl Management {
         }
         let (session, blocked) = (session_of(id), self.blocked);
         let mut call = Call {
+            rates: Rates::asked_by(&url, queues.now())?,
             queues,
             session,
             caller,

@@ -11,10 +11,11 @@ use crate::messages::message::delivery_json;
 use crate::messages::transfer::Transfer;
 use crate::page::{jms, scene, traffic};
 use crate::request::call::Call;
-use crate::request::response::{Reply, Response, not_found};
+use crate::request::response::{Reply, Response};
 use crate::request::{audit, listing};
 use crate::resources::bindings::Ends;
-use crate::resources::{accounts, bindings, clients, status, topology};
+use crate::resources::parameters::{self, SHOVEL};
+use crate::resources::{accounts, bindings, clients, health, status, topology, unsupported};
 
 pub enum Answer {
     /// Nothing was changed.
@@ -34,8 +35,11 @@ pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
     if let ("GET", ["tabmq", "queues", vhost, name, "ids"]) = (method, path) {
         return inspect::ids(call, vhost, name).map(Answer::Read);
     }
+    if let ("GET", ["auth", "hash_password", password]) = (method, path) {
+        return accounts::hash_password(call, password).map(Answer::Read);
+    }
     let answer = match method {
-        "GET" => get(path, call).map(|found| listing::respond(found?, call.url).map(Answer::Read)),
+        "GET" => get(path, call).map(|found| read(found?, call)),
         "DELETE" if matches!(path, ["queues", _, _, "contents"]) => {
             change(method, path, call).map(|response| response.map(Answer::Purged))
         }
@@ -53,8 +57,16 @@ pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
                 | ["queues", _, _, "get" | "contents"]
                 | ["tabmq", "jms", "queues", _, "retry"]
         );
-        Err(if has_only_post || get(path, call).is_some() { Response::empty(405) } else { not_found() })
+        if has_only_post || get(path, call).is_some() {
+            return Err(Response::empty(405));
+        }
+        read(unsupported::answer(method, path)?, call)
     })
+}
+
+fn read(found: Json, call: &Call) -> Reply<Answer> {
+    call.rates.check()?;
+    listing::respond(found, call.url).map(Answer::Read)
 }
 
 fn transfer(method: &str, path: &[&str], call: &mut Call) -> Option<Reply<Transfer>> {
@@ -84,15 +96,17 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
     let within = path.get(1).copied();
     Some(match *path {
         ["overview"] => status::overview(call),
-        ["cluster-name"] => Ok(json!({ "name": status::NODE })),
+        ["cluster-name"] => Ok(json!({ "name": status::cluster_name(call.queues) })),
         ["version"] => Ok(status::VERSION.into()),
         ["nodes"] => status::node(call, status::NODE).map(|node| vec![node].into()),
         ["nodes", name] => status::node(call, name),
         ["whoami"] => Ok(status::whoami(call)),
         ["feature-flags"] => Ok(status::feature_flags()),
-        ["aliveness-test", vhost] => status::aliveness(call, vhost),
-        ["healthchecks", "node", ..] => status::health(call, &["is-in-service"]),
-        ["health", "checks", ref check @ ..] => status::health(call, check),
+        ["deprecated-features"] => status::deprecated_features(call, false),
+        ["deprecated-features", "used"] => status::deprecated_features(call, true),
+        ["aliveness-test", vhost] => health::aliveness(call, vhost),
+        ["healthchecks", "node", ..] => return health::check(call, &["is-in-service"]),
+        ["health", "checks", ref check @ ..] => return health::check(call, check),
         ["definitions" | "all-configuration"] | ["definitions", _] => export::definitions(call, within),
 
         ["vhosts"] => accounts::vhosts(call),
@@ -134,12 +148,13 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
         ["channels", name] => clients::channel(call, name),
         ["consumers"] | ["consumers", _] => clients::consumers(call, within),
 
-        // tabmq has none of these. Tools that list everything get an empty list.
-        ["parameters" | "global-parameters" | "operator-policies" | "topic-permissions" | "extensions"]
-        | ["vhost-limits" | "user-limits" | "deprecated-features"]
-        | ["parameters" | "operator-policies" | "vhost-limits" | "user-limits" | "deprecated-features", _]
-        | ["parameters", _, _]
-        | ["vhosts" | "users", _, "topic-permissions"] => Ok(Json::Array(Vec::new())),
+        ["global-parameters"] => parameters::globals(call),
+        ["global-parameters", name] => parameters::global(call, name),
+        ["parameters"] | ["parameters", _] => parameters::list(call, within, None),
+        ["parameters", component, vhost] => parameters::list(call, Some(component), Some(vhost)),
+        ["parameters", SHOVEL, vhost, name] => parameters::shovel(call, vhost, name),
+        ["shovels"] | ["shovels", _] => parameters::statuses(call, within),
+        ["shovels", "vhost", vhost, name] => parameters::status(call, vhost, name),
 
         ["tabmq", "scene", vhost] => scene::get(call, vhost),
         ["tabmq", "traffic", "counts"] => traffic::counts(call),
@@ -166,6 +181,18 @@ fn change(method: &str, path: &[&str], call: &mut Call) -> Option<Reply> {
         }
         ("PUT", ["policies", vhost, name]) => accounts::put_policy(call, vhost, name),
         ("DELETE", ["policies", vhost, name]) => accounts::delete_policy(call, vhost, name),
+
+        ("PUT", ["cluster-name"]) => parameters::put_cluster_name(call),
+        ("PUT", ["feature-flags", name, "enable"]) => status::enable_feature_flag(call, name),
+        ("PUT", ["global-parameters", name]) => parameters::put_global(call, name),
+        ("DELETE", ["global-parameters", name]) => parameters::delete_global(call, name),
+        ("PUT", ["parameters", SHOVEL, vhost, name]) => parameters::put_shovel(call, vhost, name),
+        ("DELETE", ["parameters", SHOVEL, vhost, name] | ["shovels", "vhost", vhost, name]) => {
+            parameters::delete_shovel(call, vhost, name)
+        }
+        ("DELETE", ["shovels", "vhost", vhost, name, "restart"]) => {
+            parameters::restart_shovel(call, vhost, name)
+        }
 
         ("PUT", ["exchanges", vhost, name]) => topology::put_exchange(call, vhost, exchange(name)),
         ("DELETE", ["exchanges", vhost, name]) => topology::delete_exchange(call, vhost, exchange(name)),

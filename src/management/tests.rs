@@ -5,6 +5,8 @@ mod endpoints;
 mod jms;
 mod logins;
 mod messages;
+mod parameters;
+mod rates;
 mod topic_permissions;
 
 use serde_json::Value as Json;

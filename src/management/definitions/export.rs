@@ -6,8 +6,8 @@ use tabmq_queues::{Destination, QueueView};
 use crate::request::call::Call;
 use crate::request::json::merged;
 use crate::request::response::{Reply, bad_request};
-use crate::resources::status::{NODE, VERSION};
-use crate::resources::{accounts, bindings, topology};
+use crate::resources::status::{VERSION, cluster_name};
+use crate::resources::{accounts, bindings, parameters, topology};
 
 /// Of all virtual hosts, or of one. Then the items don't name it, so that they can be loaded into another.
 pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
@@ -32,7 +32,7 @@ pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
         "queues": queues,
         "bindings": bindings,
         "policies": accounts::policies(call, vhost)?,
-        "parameters": Vec::<Json>::new(),
+        "parameters": parameters::list(call, None, vhost)?,
     });
     let rest = match vhost {
         Some(vhost) => {
@@ -44,12 +44,12 @@ pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
         }
         None => json!({
             "rabbitmq_definition_format": "cluster",
-            "original_cluster_name": NODE,
+            "original_cluster_name": cluster_name(all),
             "vhosts": Json::from_iter(all.vhosts().map(|(name, spec)| accounts::vhost_json(name, spec))),
             "users": accounts::users(call, false)?,
             "permissions": accounts::permissions(call, None, None)?,
             "topic_permissions": Vec::<Json>::new(),
-            "global_parameters": Vec::<Json>::new(),
+            "global_parameters": parameters::stored_globals(all),
         }),
     };
     Ok(merged(merged(lists, rest), json!({ "rabbit_version": VERSION, "rabbitmq_version": VERSION })))

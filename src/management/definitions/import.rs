@@ -1,36 +1,45 @@
-//! `POST /api/definitions`: loads all of RabbitMQ's definitions.json, or nothing of it.
+//! `POST /api/definitions`: loads RabbitMQ's definitions.json.
 //!
-//! The definitions are first loaded into a scratch `Queues`, which has copies of the existing things that they name. So all checks
-//! of the queues have passed before anything changes. As in RabbitMQ, an existing queue or exchange stays as it is.
+//! A mistake that RabbitMQ refuses too, such as a queue in a missing virtual host, refuses the whole file. The definitions are
+//! first loaded into a scratch `Queues`, which has copies of the existing things that they name, so then nothing has changed.
+//!
+//! An item that RabbitMQ can load and tabmq can't, such as the exchange of a plugin, is skipped with all that needs it. As in RabbitMQ,
+//! an existing queue or exchange stays as it is.
 //!
 //! The response is 204, or 200 with `{ ignored }`: a sentence for each thing that was not loaded.
 
 use serde_json::{Value as Json, json};
 use tabmq_base::sorted::SortedSet;
 use tabmq_queues::settings::{ExchangeSettings, QueueSettings, Resource};
-use tabmq_queues::{ConnectionId, Destination, Error, Name, Options, Queues, SessionId};
+use tabmq_queues::{
+    Author, ConnectionId, Destination, EXCHANGE_TYPES, Error, ExchangeSpec, Name, Options, Permission,
+    Queues, SessionId,
+};
 
 use crate::request::audit;
 use crate::request::call::{Call, open_session};
 use crate::request::json::{Fields, invalid, wrong};
 use crate::request::response::{Reply, Response, bad_request};
+use crate::resources::parameters::{self, SHOVEL};
+use crate::resources::unsupported::lacking_component;
 use crate::resources::{accounts, bindings, topology};
 
 type Load = fn(&mut Import, Fields) -> Result<(), Error>;
 
-/// The lists, in the order in which they are loaded. The first three are not for a single virtual host.
-const LISTS: [(&str, Load); 7] = [
+/// The lists, in the order in which they are loaded. The first `GLOBAL_LISTS` are not for a single virtual host.
+const LISTS: [(&str, Load); 10] = [
     ("users", |import, fields| import.user(fields)),
     ("vhosts", |import, fields| import.vhost(fields)),
     ("permissions", |import, fields| import.permission(fields)),
+    ("topic_permissions", |import, _| import.skip("tabmq has no topic permissions")),
+    ("global_parameters", |import, fields| import.global_parameter(fields)),
     ("policies", |import, fields| import.policy(fields)),
     ("exchanges", |import, fields| import.exchange(fields)),
     ("queues", |import, fields| import.queue(fields)),
     ("bindings", |import, fields| import.binding(fields)),
+    ("parameters", |import, fields| import.parameter(fields)),
 ];
-const GLOBAL_LISTS: usize = 3;
-/// Lists of things that tabmq does not have.
-const UNSUPPORTED: [&str; 3] = ["parameters", "global_parameters", "topic_permissions"];
+const GLOBAL_LISTS: usize = 5;
 /// The most sentences of `ignored`. One more counts the rest.
 const IGNORED_MAX: usize = 100;
 
@@ -41,9 +50,19 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
         return Err(bad_request("vhost_not_found"));
     }
     let definitions = parse(call.text()?)?;
-    let (session, by) = (call.session, call.caller.user.clone());
+    let (session, by, host) = (call.session, call.caller.user.clone(), call.host());
+    let amqp_ports = &host.amqp_ports();
     let load = |queues: &mut Queues| {
-        let mut import = Import { queues, session, opened: None, vhost, by: by.clone(), ignored: Vec::new() };
+        let mut import = Import {
+            queues,
+            session,
+            opened: None,
+            vhost,
+            by: by.clone(),
+            amqp_ports,
+            skipped: SortedSet::new(),
+            ignored: Vec::new(),
+        };
         import.all(Fields(&definitions)).map(|()| import.ignored).map_err(|error| bad_request(error.text))
     };
     load(&mut scratch(call.queues, Fields(&definitions), vhost))?;
@@ -51,6 +70,10 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
     if ignored.len() > IGNORED_MAX {
         let rest = ignored.split_off(IGNORED_MAX).len();
         ignored.push(format!("and {rest} more"));
+    }
+    // Over HTTP few clients read the body of a success. The package prints it for its own requests.
+    for sentence in ignored.iter().filter(|_| host.is_known()) {
+        call.queues.warn("ignored definitions", sentence, &format!("definitions: ignored {sentence}"));
     }
     Ok(if ignored.is_empty() {
         Response::empty(204)
@@ -63,7 +86,7 @@ fn parse(text: &str) -> Reply<Json> {
     let json: Json = serde_json::from_str(text).map_err(|error| bad_request(format!("not JSON: {error}")))?;
     let names = LISTS.iter().map(|(name, _)| *name);
     let is_known =
-        |name: &String| names.clone().chain(UNSUPPORTED).any(|it| it == name) || name == "rabbit_version";
+        |name: &String| names.clone().chain(["rabbit_version", "rabbitmq_version"]).any(|it| it == name);
     if !json.as_object().is_some_and(|fields| fields.is_empty() || fields.keys().any(is_known)) {
         let names = names.collect::<Vec<_>>().join(", ");
         return Err(bad_request(format!(
@@ -133,6 +156,9 @@ struct Import<'a> {
     vhost: Option<&'a str>,
     /// The caller.
     by: Option<Name>,
+    amqp_ports: &'a [u16],
+    /// The exchanges and queues that were not loaded, each with its virtual host.
+    skipped: SortedSet<(Name, Destination)>,
     ignored: Vec<String>,
 }
 
@@ -149,7 +175,7 @@ impl Import<'_> {
                 let reported = self.ignored.len();
                 let loaded = match item {
                     Json::Object(_) => load(self, Fields(item)),
-                    _ => Err(invalid("must be an object")),
+                    _ => self.skip("it is not an object"),
                 };
                 loaded
                     .map_err(|error| invalid(format!("{}: {}", label(name, at, item), one_line(&error))))?;
@@ -162,39 +188,31 @@ impl Import<'_> {
                 self.queues.apply_policies();
             }
         }
-        self.report_rest(definitions)
+        self.report_rest(definitions);
+        Ok(())
     }
 
-    fn report_rest(&mut self, definitions: Fields) -> Result<(), Error> {
-        for name in UNSUPPORTED {
-            for (at, item) in list(definitions, name)?.iter().enumerate() {
-                // Each export has these, and they change no behaviour.
-                if !matches!(
-                    item["name"].as_str(),
-                    Some("internal_cluster_id" | "cluster_name" | "cluster_tags")
-                ) {
-                    let what = match item["component"].as_str() {
-                        Some(component) => format!("{component:.255}"),
-                        None => name.replace('_', " "),
-                    };
-                    self.ignored.push(format!("{}: tabmq has no {what}", label(name, at, item)));
-                }
-            }
-        }
+    fn report_rest(&mut self, definitions: Fields) {
         for (name, value) in definitions.0.as_object().into_iter().flatten() {
-            let is_known = LISTS.iter().any(|(list, _)| list == name) || UNSUPPORTED.contains(&&**name);
+            let is_known = LISTS.iter().any(|(list, _)| list == name);
             // The export of a single virtual host describes that host in `metadata`.
             let is_section = value.is_array() || value.is_object() && name != "metadata";
             if !is_known && is_section && audit::is_set(value) {
                 self.ignored.push(format!("{name}: tabmq knows no such list"));
             }
         }
+    }
+
+    /// Reports why the current item is not loaded.
+    fn skip(&mut self, why: impl Into<String>) -> Result<(), Error> {
+        self.ignored.push(why.into());
         Ok(())
     }
 
     fn user(&mut self, fields: Fields) -> Result<(), Error> {
         self.report_limits(fields);
-        let user = accounts::user_of(fields, self.queues)?;
+        let (user, flaw) = accounts::user_of(fields, self.queues)?;
+        self.ignored.extend(flaw.map(|flaw| format!("its password, so the user can't log in: {flaw}")));
         self.queues.put_user(fields.name("name")?, user).map(drop)
     }
 
@@ -215,12 +233,46 @@ impl Import<'_> {
         if self.queues.user(user).is_none() {
             return Err(invalid(format!("there is no user '{user}'. Add it to the list users")));
         }
-        self.queues.put_permission(&vhost, user, accounts::permission_of(fields)?).map(drop)
+        fields.require(&["configure", "write", "read"])?;
+        // PCRE has more than the patterns here, such as recursion.
+        match accounts::permission_of(fields) {
+            Ok(permission) => self.queues.put_permission(&vhost, user, permission).map(drop),
+            Err(error) => self.skip(one_line(&error)),
+        }
     }
 
     fn policy(&mut self, fields: Fields) -> Result<(), Error> {
         let vhost = self.open(fields)?;
-        self.queues.store_policy(&vhost, fields.name("name")?, accounts::policy_of(fields)?).map(drop)
+        match accounts::policy_of(fields) {
+            Ok(policy) => self.queues.store_policy(&vhost, fields.name("name")?, policy).map(drop),
+            // A plugin may know the key, and PCRE the pattern.
+            Err(error) if error.text.contains("not a recognised policy setting") || lacks_pattern(fields) => {
+                self.skip(one_line(&error))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    fn global_parameter(&mut self, fields: Fields) -> Result<(), Error> {
+        match fields.name("name")? {
+            // Each export has it, and it identifies the exporting cluster.
+            "internal_cluster_id" => Ok(()),
+            name => parameters::store_global(self.queues, name, fields)
+                .map(drop)
+                .or_else(|error| self.skip(one_line(&error))),
+        }
+    }
+
+    fn parameter(&mut self, fields: Fields) -> Result<(), Error> {
+        let component = fields.required("component")?;
+        if component != SHOVEL {
+            return self.skip(lacking_component(component));
+        }
+        let (vhost, name) = (self.open(fields)?, fields.name("name")?);
+        let author = Author { user: None, amqp_ports: self.amqp_ports };
+        parameters::shovel_of(fields)
+            .and_then(|value| self.queues.put_parameter(&vhost, SHOVEL, name, value, author).map(drop))
+            .or_else(|error| self.skip(one_line(&error)))
     }
 
     fn exchange(&mut self, fields: Fields) -> Result<(), Error> {
@@ -231,6 +283,10 @@ impl Import<'_> {
         match self.queues.exchange(&vhost, name) {
             Some(old) => self.report_kept(ExchangeSettings::check_equivalent(resource, old.spec, &spec)),
             None if name.starts_with("amq.") => self.ignored.push(RESERVED.into()),
+            None if lacks_type(&spec) => {
+                self.ignored.push(format!("tabmq has no exchange type '{:.255}'", routing_type(&spec)));
+                self.skipped.insert((vhost, Destination::Exchange(name.into())));
+            }
             None => self.queues.declare_exchange(self.session, name, Some(spec))?,
         }
         Ok(())
@@ -239,11 +295,19 @@ impl Import<'_> {
     fn queue(&mut self, fields: Fields) -> Result<(), Error> {
         let (vhost, name) = (self.open(fields)?, fields.name("name")?);
         let mut spec = topology::queue_of(fields, true)?;
-        // `rabbitmqctl export_definitions` writes the type beside the arguments.
-        if let (Some(kind @ ("classic" | "quorum" | "stream")), None) =
-            (fields.text("type")?, spec.arguments.get("x-queue-type"))
-        {
-            spec.arguments.set("x-queue-type", tabmq_queues::Value::text(kind));
+        // `rabbitmqctl export_definitions` writes the type beside the arguments, and some versions write its Erlang module.
+        let argument = spec.arguments.get("x-queue-type");
+        let kind = argument.map_or(fields.text("type")?, tabmq_queues::Value::as_str).unwrap_or("");
+        match kind.trim_start_matches("rabbit_").trim_end_matches("_queue") {
+            own @ ("classic" | "quorum" | "stream") => {
+                let own = tabmq_queues::Value::text(own);
+                spec.arguments.set("x-queue-type", own);
+            }
+            _ if kind.starts_with("rabbit_") => {
+                self.skipped.insert((vhost, Destination::Queue(name.into())));
+                return self.skip(format!("tabmq has no queue type '{kind:.255}'"));
+            }
+            _ => {}
         }
         let resource = Resource { what: "queue", name, vhost: &vhost };
         match self.queues.queue(&vhost, name).filter(|queue| queue.is_declared) {
@@ -257,7 +321,14 @@ impl Import<'_> {
                 }
                 self.report_kept(QueueSettings::check_equivalent(resource, old.spec, &spec));
             }
-            None => drop(self.queues.declare_queue(self.session, name, Some(spec))?),
+            None => match self.queues.declare_queue(self.session, name, Some(spec)) {
+                // Such as a quorum queue that is not durable. RabbitMQ passes over it too.
+                Err(error) if error.text.starts_with("invalid property") => {
+                    self.ignored.push(error.text);
+                    self.skipped.insert((vhost, Destination::Queue(name.into())));
+                }
+                declared => drop(declared?),
+            },
         }
         Ok(())
     }
@@ -271,15 +342,27 @@ impl Import<'_> {
         let is_reserved =
             |name: &str| name.starts_with("amq.") && self.queues.exchange(&vhost, name).is_none();
         if is_reserved(source) || is_reserved(name) {
-            self.ignored.push(RESERVED.into());
-            return Ok(());
+            return self.skip(RESERVED);
         }
         let destination = match fields.required("destination_type")? {
             "queue" => Destination::Queue(name.into()),
             "exchange" => Destination::Exchange(name.into()),
             other => return Err(wrong("destination_type", "queue or exchange", &other.into())),
         };
-        self.queues.bind(self.session, source, bindings::binding_of(fields, destination)?)
+        let ends = [Destination::Exchange(source.into()), destination.clone()];
+        if ends.into_iter().any(|end| self.skipped.contains(&(vhost.clone(), end))) {
+            return self.skip("one of its ends was not loaded");
+        }
+        let binding = bindings::binding_of(fields, destination)?;
+        match (source, &binding.destination) {
+            // Each queue has this one.
+            ("", Destination::Queue(_)) if binding.key == name => Ok(()),
+            ("", _) => self.skip("the default exchange routes only by the names of queues"),
+            (_, Destination::Exchange(_)) if name.is_empty() => {
+                self.skip("the default exchange takes no bindings")
+            }
+            _ => self.queues.bind(self.session, source, binding),
+        }
     }
 
     /// Opens the session in an item's virtual host, and returns that. An export of a single one names none: then it is `/`.
@@ -296,6 +379,21 @@ impl Import<'_> {
 }
 
 const RESERVED: &str = "names that begin with 'amq.' are reserved";
+
+fn lacks_pattern(policy: Fields) -> bool {
+    policy.0["pattern"].as_str().is_some_and(|pattern| Permission::new(pattern, "", "").is_err())
+}
+
+fn routing_type(spec: &ExchangeSpec) -> &str {
+    let delayed = spec.arguments.get("x-delayed-type").filter(|_| spec.kind == "x-delayed-message");
+    delayed.and_then(tabmq_queues::Value::as_str).unwrap_or(&spec.kind)
+}
+
+/// True for the type of a plugin. Any other unknown type is a mistake.
+fn lacks_type(spec: &ExchangeSpec) -> bool {
+    let kind = routing_type(spec);
+    kind.starts_with("x-") && EXCHANGE_TYPES.iter().all(|(name, _)| *name != kind)
+}
 
 /// `queues[2] 'orders'`, or `bindings[0] 'events' -> 'orders'`.
 fn label(list: &str, at: usize, item: &Json) -> String {

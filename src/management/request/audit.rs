@@ -7,11 +7,13 @@ use tabmq_queues::Queues;
 use tabmq_queues::audit::Place;
 
 /// The fields of each list besides `name` and `vhost`. Some only repeat the request's path, or name the only node.
-const FIELDS: [(&str, &[&str]); 7] = [
+const FIELDS: [(&str, &[&str]); 9] = [
     ("users", &["password", "password_hash", "hashing_algorithm", "tags", "username"]),
     ("vhosts", &["description", "tags", "default_queue_type", "metadata"]),
     ("permissions", &["user", "username", "configure", "write", "read"]),
     ("policies", &["pattern", "definition", "priority", "apply-to"]),
+    ("parameters", &["component", "value"]),
+    ("global_parameters", &["value"]),
     ("exchanges", &["type", "durable", "auto_delete", "internal", "arguments"]),
     ("queues", &["durable", "auto_delete", "arguments", "node"]),
     (

@@ -4,7 +4,9 @@ use serde_json::Value as Json;
 use tabmq_base::sorted::SortedMap;
 use tabmq_queues::{Client, ConnectionId, Error, Name, Queues, SessionId};
 
+use crate::request::host::Host;
 use crate::request::login::{Caller, allowed};
+use crate::request::rates::Rates;
 use crate::request::response::{Reply, bad_request, missing, not_found};
 use crate::request::url::Url;
 
@@ -19,6 +21,7 @@ pub struct Call<'a> {
     pub caller: Caller,
     pub url: &'a Url,
     pub body: &'a str,
+    pub rates: Rates,
     /// Why publishers are blocked.
     pub blocked: Option<&'static str>,
     /// Of the connections that are not `running`.
@@ -46,12 +49,25 @@ impl Call<'_> {
         }
     }
 
+    pub fn host(&self) -> Host {
+        Host::of(self.url)
+    }
+
     pub fn administrator(&self) -> Reply<()> {
         allowed(self.caller.is_administrator(), "Not administrator user")
     }
 
     pub fn monitor(&self) -> Reply<()> {
         allowed(self.caller.is_monitor(), "Not monitor user")
+    }
+
+    pub fn policymaker(&self, vhost: &str) -> Reply<()> {
+        let may = self.caller.is_policymaker() && self.caller.has_access(vhost, self.queues);
+        allowed(may || self.caller.is_administrator(), "User not authorised to access object")
+    }
+
+    pub fn global_policymaker(&self) -> Reply<()> {
+        allowed(self.caller.is_policymaker(), "User not authorised to access object")
     }
 
     /// Refuses a virtual host that is missing or not the caller's, for a request that looks something up in it.

@@ -35,7 +35,7 @@ pub fn table_json(table: &Table) -> Json {
     Json::Object(fields)
 }
 
-fn value_json(value: &Value) -> Json {
+pub fn value_json(value: &Value) -> Json {
     match value {
         Value::Void => "undefined".into(),
         Value::Bool(is_set) => (*is_set).into(),

@@ -3,7 +3,7 @@
 //! | tag | may |
 //! |---|---|
 //! | `management` | use the virtual hosts in which the user has permissions, and see the user's own connections |
-//! | `policymaker` | also manage the policies of these |
+//! | `policymaker` | also manage the policies and shovels of these, and global parameters |
 //! | `monitoring` | as `management`, and also see the node, all connections, and the totals of all virtual hosts |
 //! | `administrator` | all of that, manage virtual hosts, users, permissions and definitions, and close any connection |
 

@@ -2,8 +2,10 @@
 
 pub mod audit;
 pub mod call;
+pub mod host;
 pub mod json;
 pub mod listing;
 pub mod login;
+pub mod rates;
 pub mod response;
 pub mod url;

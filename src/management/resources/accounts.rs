@@ -2,19 +2,15 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value as Json, json};
-use tabmq_queues::access::{Access, Hashing, Permission, User};
+use tabmq_queues::access::{Access, Permission, User};
 use tabmq_queues::policy::Policy;
+use tabmq_queues::stats::Stats;
 use tabmq_queues::{Error, Name, Queues, VhostSpec};
 
 use crate::request::call::Call;
 use crate::request::json::{Fields, invalid, merged, short, table_json};
-use crate::request::login::allowed;
+use crate::request::rates;
 use crate::request::response::{Reply, Response, bad_request, missing, not_found};
-use crate::resources::status;
-
-const SHA256: &str = "rabbit_password_hashing_sha256";
-const SHA512: &str = "rabbit_password_hashing_sha512";
-const SALT_BYTES: usize = 4;
 
 /// Deletes what only an administrator may delete.
 pub fn delete(call: &mut Call, delete: impl FnOnce(&mut Queues) -> Result<(), Error>) -> Reply {
@@ -23,19 +19,25 @@ pub fn delete(call: &mut Call, delete: impl FnOnce(&mut Queues) -> Result<(), Er
 }
 
 pub fn vhosts(call: &Call) -> Reply<Json> {
-    call.visible_vhosts().iter().map(|name| vhost_with_totals(call.queues, name)).collect()
+    let stats = call.queues.vhost_stats();
+    call.visible_vhosts().iter().map(|name| vhost_with_totals(call, name, stats.get(name))).collect()
 }
 
 pub fn vhost(call: &Call, name: &str) -> Reply<Json> {
     call.administrator()?;
-    vhost_with_totals(call.queues, name)
+    vhost_with_totals(call, name, call.queues.vhost_stats().get(name))
 }
 
-fn vhost_with_totals(queues: &Queues, name: &str) -> Reply<Json> {
-    let spec = queues.vhost(name).ok_or_else(not_found)?;
-    let state = json!({ "tracing": false, "cluster_state": json!({ "rabbit@tabmq": "running" }) });
+fn vhost_with_totals(call: &Call, name: &str, stats: Option<&Stats>) -> Reply<Json> {
+    let (spec, stats) = call.queues.vhost(name).zip(stats.copied()).ok_or_else(not_found)?;
+    let state = json!({
+        "tracing": false,
+        "protected_from_deletion": false,
+        "cluster_state": json!({ "rabbit@tabmq": "running" }),
+        "message_stats": call.rates.json(&rates::OF_CLIENTS, &[stats]),
+    });
     let defined = merged(vhost_json(name, spec), vhost_metadata(spec));
-    Ok(merged(merged(defined, state), status::totals(queues, &[name.into()])))
+    Ok(merged(merged(defined, state), call.rates.json(&rates::LENGTHS, &[stats])))
 }
 
 pub fn vhost_json(name: &str, spec: &VhostSpec) -> Json {
@@ -98,7 +100,7 @@ fn user_json(name: &str, user: &User) -> Json {
     json!({
         "name": name,
         "password_hash": BASE64_STANDARD.encode(&user.password_hash),
-        "hashing_algorithm": if user.hashing == Hashing::Sha512 { SHA512 } else { SHA256 },
+        "hashing_algorithm": user.algorithm(),
         "tags": user.tags.clone(),
         "limits": json!({}),
     })
@@ -106,32 +108,34 @@ fn user_json(name: &str, user: &User) -> Json {
 
 pub fn put_user(call: &mut Call, name: &str) -> Reply {
     call.administrator()?;
-    let user = user_of(Fields(&call.json()?), call.queues)?;
-    Ok(Response::put(call.queues.put_user(short("name", name)?, user)?))
+    let (user, flaw) = user_of(Fields(&call.json()?), call.queues)?;
+    let is_new = call.queues.put_user(short("name", name)?, user)?;
+    if let Some(flaw) = flaw {
+        call.queues.warn("users who can't log in", name, &format!("user '{name}' can't log in: {flaw}"));
+    }
+    Ok(Response::put(is_new))
 }
 
-/// A user without a password and its hash can't log in.
-pub fn user_of(fields: Fields, queues: &mut Queues) -> Result<User, Error> {
+/// A user without a password and its hash can't log in. Nor can one whose hash is of no use, for which the reason is returned.
+pub fn user_of(fields: Fields, queues: &mut Queues) -> Result<(User, Option<String>), Error> {
     let tags = fields.tags("tags")?.ok_or_else(|| invalid("tags_not_present"))?;
     let hash = match (fields.text("password")?, fields.text("password_hash")?) {
         (Some(_), Some(_)) => return Err(invalid("both_password_and_password_hash_are_provided")),
-        (Some(password), None) => {
-            return Ok(User::new(password.as_bytes(), (queues.random() as u32).to_be_bytes(), tags));
-        }
-        (None, hash) => hash.unwrap_or(""),
+        (Some(password), None) => return Ok((with_password(password, tags, queues), None)),
+        (None, hash) => hash.unwrap_or("").replace(|it: char| it.is_ascii_whitespace(), ""),
     };
-    let (hashing, hash_bytes) = match fields.text("hashing_algorithm")?.unwrap_or(SHA256) {
-        SHA256 => (Hashing::Sha256, 32),
-        SHA512 => (Hashing::Sha512, 64),
-        other => {
-            return Err(invalid(format!("'hashing_algorithm' must be {SHA256} or {SHA512}, not {other}")));
-        }
-    };
-    let decoded = BASE64_STANDARD.decode(hash).ok();
-    let password_hash = decoded.filter(|it| it.is_empty() || it.len() == SALT_BYTES + hash_bytes);
-    let why =
-        format!("'password_hash' must be base64 of {SALT_BYTES} bytes of salt and {hash_bytes} of hash");
-    Ok(User { password_hash: password_hash.ok_or_else(|| invalid(why))?, hashing, tags })
+    let hash = BASE64_STANDARD.decode(hash).map_err(|_| invalid("'password_hash' must be base64"))?;
+    Ok(User::with_hash(fields.text("hashing_algorithm")?, hash, tags))
+}
+
+fn with_password(password: &str, tags: Vec<String>, queues: &mut Queues) -> User {
+    User::new(password.as_bytes(), (queues.random() as u32).to_be_bytes(), tags)
+}
+
+pub fn hash_password(call: &mut Call, password: &str) -> Reply {
+    call.administrator()?;
+    let hash = with_password(password, Vec::new(), call.queues).password_hash;
+    Ok(Response::json(200, &json!({ "ok": BASE64_STANDARD.encode(hash) })))
 }
 
 pub fn delete_users(call: &mut Call) -> Reply {
@@ -198,7 +202,7 @@ pub fn policies(call: &Call, vhost: Option<&str>) -> Reply<Json> {
 }
 
 pub fn policy(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
-    policymaker(call, vhost)?;
+    call.policymaker(vhost)?;
     Ok(policy_json(vhost, name, call.queues.policy(vhost, name).ok_or_else(not_found)?))
 }
 
@@ -214,7 +218,7 @@ fn policy_json(vhost: &str, name: &str, policy: &Policy) -> Json {
 }
 
 pub fn put_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
-    policymaker(call, vhost)?;
+    call.policymaker(vhost)?;
     call.queues.vhost(vhost).ok_or_else(|| missing("vhost_not_found"))?;
     let policy = policy_of(Fields(&call.json()?))?;
     if let Some(user) = call.caller.user.as_ref().filter(|_| !call.caller.is_administrator()) {
@@ -231,11 +235,6 @@ pub fn policy_of(fields: Fields) -> Result<Policy, Error> {
 }
 
 pub fn delete_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
-    policymaker(call, vhost)?;
+    call.policymaker(vhost)?;
     call.queues.delete_policy(vhost, name).map(|()| Response::empty(204)).map_err(|_| not_found())
-}
-
-fn policymaker(call: &Call, vhost: &str) -> Reply<()> {
-    let may = call.caller.is_policymaker() && call.caller.has_access(vhost, call.queues);
-    allowed(may || call.caller.is_administrator(), "User not authorised to access object")
 }

@@ -4,27 +4,31 @@ use serde_json::{Value as Json, json};
 use tabmq_queues::{ConnectionId, ConnectionView, ConsumerView, Queues, SessionView, Value};
 
 use crate::request::call::Call;
+use crate::request::host::Host;
 use crate::request::json::{merged, table_json, text_json};
 use crate::request::login::allowed;
+use crate::request::rates;
 use crate::request::response::{Reply, Response, not_found};
 use crate::resources::status::NODE;
 
 const NOT_OWN: &str = "User not authorised to access object";
 
 pub fn connections(call: &Call, vhost: Option<&str>) -> Reply<Json> {
-    Ok(visible(call, vhost)?.iter().map(|it| connection_json(call, it)).collect())
+    let host = call.host();
+    Ok(visible(call, vhost)?.iter().map(|it| connection_json(call, &host, it)).collect())
 }
 
 pub fn connections_of(call: &Call, user: &str) -> Reply<Json> {
     allowed(call.caller.is_monitor() || call.caller.is(user), NOT_OWN)?;
+    let host = call.host();
     Ok(listed(call.queues)
         .filter(|it| *it.client.user == *user)
-        .map(|it| connection_json(call, &it))
+        .map(|it| connection_json(call, &host, &it))
         .collect())
 }
 
 pub fn connection(call: &Call, name: &str) -> Reply<Json> {
-    Ok(connection_json(call, &named(call, name)?))
+    Ok(connection_json(call, &call.host(), &named(call, name)?))
 }
 
 pub fn close(call: &mut Call, name: &str) -> Reply {
@@ -49,11 +53,11 @@ fn evict(call: &mut Call, connections: &[ConnectionId]) -> Response {
 }
 
 pub fn channels(call: &Call, vhost: Option<&str>) -> Reply<Json> {
-    Ok(visible(call, vhost)?.iter().flat_map(|it| channel_list(call.queues, it)).collect())
+    Ok(visible(call, vhost)?.iter().flat_map(|it| channel_list(call, it)).collect())
 }
 
 pub fn channels_of(call: &Call, connection: &str) -> Reply<Json> {
-    Ok(channel_list(call.queues, &named(call, connection)?).into())
+    Ok(channel_list(call, &named(call, connection)?).into())
 }
 
 /// A channel's name is its connection's, and its number in brackets.
@@ -64,7 +68,7 @@ pub fn channel(call: &Call, name: &str) -> Reply<Json> {
     let session = queues.sessions(connection.id).find(|it| Ok(it.id.number) == number.parse());
     let (session, vhost) = (session.ok_or_else(not_found)?, &connection.client.vhost);
     let consumers = queues.consumers(vhost).filter(|consumer| consumer.session == session.id);
-    let mut json = channel_json(&connection, &session);
+    let mut json = channel_json(call, &connection, &session);
     json["consumer_details"] = consumers.map(|it| consumer_json(queues, vhost, &it)).collect();
     Ok(json)
 }
@@ -102,17 +106,17 @@ pub fn label<'a>(connection: &ConnectionView<'a>) -> Option<&'a str> {
     connection.client.properties.get("connection_name").and_then(Value::as_str)
 }
 
-fn connection_json(call: &Call, connection: &ConnectionView) -> Json {
+fn connection_json(call: &Call, process: &Host, connection: &ConnectionView) -> Json {
     let client = connection.client;
     let (host, port) = address(client.name.split_once(" -> ").map_or("", |(_, own)| own));
     let mut json = json!({
         "vhost": &*client.vhost,
         "user": &*client.user,
         "node": NODE,
-        "type": "network",
+        "type": if client.protocol.is_some_and(|it| it.starts_with("Direct")) { "direct" } else { "network" },
         "state": call.connection_states.get(&connection.id).copied().unwrap_or("running"),
         "protocol": client.protocol,
-        "ssl": false,
+        "ssl": process.listeners().any(|it| Some(it.port) == port && it.expires.is_some()),
         "host": host,
         "port": port,
         "channels": connection.sessions,
@@ -122,13 +126,22 @@ fn connection_json(call: &Call, connection: &ConnectionView) -> Json {
     if let Some(label) = label(connection) {
         json["user_provided_name"] = label.into();
     }
+    if let Some((stats, tuning)) = call.queues.connection_stats(connection.id) {
+        json = merged(json, call.rates.json(&rates::BYTES, &[stats]));
+        if let Some(tuning) = tuning {
+            json["channel_max"] = tuning.channel_max.into();
+            json["frame_max"] = tuning.frame_max.into();
+            json["timeout"] = tuning.heartbeat.as_secs().into();
+        }
+    }
     merged(json, connection_details(connection))
 }
 
 pub fn connection_details(connection: &ConnectionView) -> Json {
     let name = &connection.client.name;
     let (host, port) = address(name.split_once(" -> ").map_or("", |(peer, _)| peer));
-    json!({ "name": &**name, "peer_host": host, "peer_port": port })
+    // Not null for a shovel or a page: rabbitmqadmin would refuse the whole list.
+    json!({ "name": &**name, "peer_host": host.unwrap_or(""), "peer_port": port.unwrap_or(0) })
 }
 
 /// The parts of `host:port`. A connection in a page has none.
@@ -137,13 +150,13 @@ fn address(text: &str) -> (Option<&str>, Option<u16>) {
     parts.and_then(|(host, port)| Some((host.trim_matches(['[', ']']), port.parse::<u16>().ok()?))).unzip()
 }
 
-fn channel_list(queues: &Queues, connection: &ConnectionView) -> Vec<Json> {
-    queues.sessions(connection.id).map(|session| channel_json(connection, &session)).collect()
+fn channel_list(call: &Call, connection: &ConnectionView) -> Vec<Json> {
+    call.queues.sessions(connection.id).map(|session| channel_json(call, connection, &session)).collect()
 }
 
-fn channel_json(connection: &ConnectionView, session: &SessionView) -> Json {
+fn channel_json(call: &Call, connection: &ConnectionView, session: &SessionView) -> Json {
     let (client, number) = (connection.client, session.id.number);
-    json!({
+    let mut json = json!({
         "name": format!("{} ({number})", client.name),
         "number": number,
         "vhost": &*client.vhost,
@@ -155,7 +168,16 @@ fn channel_json(connection: &ConnectionView, session: &SessionView) -> Json {
         "messages_unconfirmed": session.unconfirmed,
         "global_prefetch_count": session.prefetch,
         "connection_details": connection_details(connection),
-    })
+    });
+    if let Some((stats, mode)) = call.queues.session_stats(session.id) {
+        json["confirm"] = mode.confirms.into();
+        json["transactional"] = mode.is_transactional.into();
+        json["prefetch_count"] = mode.prefetch.into();
+        if call.rates.are_wanted() {
+            json["message_stats"] = call.rates.json(&rates::OF_CLIENTS, &[stats]);
+        }
+    }
+    json
 }
 
 pub fn consumer_json(queues: &Queues, vhost: &str, consumer: &ConsumerView) -> Json {
@@ -182,6 +204,7 @@ pub fn consumer_json(queues: &Queues, vhost: &str, consumer: &ConsumerView) -> J
         "ack_required": !consumer.spec.no_ack,
         "exclusive": consumer.spec.exclusive,
         "prefetch_count": consumer.spec.prefetch,
+        "consumer_timeout": queues.consumer_timeout(vhost, consumer.queue).as_millis() as u64,
         "arguments": table_json(&consumer.spec.arguments),
         "active": consumer.is_active,
         "activity_status": match (is_single, consumer.is_active) {

@@ -3,5 +3,8 @@
 pub mod accounts;
 pub mod bindings;
 pub mod clients;
+pub mod health;
+pub mod parameters;
 pub mod status;
 pub mod topology;
+pub mod unsupported;

@@ -1,37 +1,61 @@
-//! The overview, the node and the health checks. The queue server counts as a cluster of one node.
+//! The overview, the node and the feature flags. The queue server counts as a cluster of one node.
 
 use serde_json::{Value as Json, json};
-use tabmq_queues::{Counters, Name, Queues};
+use tabmq_queues::{EXCHANGE_TYPES, Queues, Value};
 
 use crate::request::call::Call;
+use crate::request::host::Listener;
 use crate::request::json::merged;
-use crate::request::login::allowed;
-use crate::request::response::{Reply, Response, not_found};
+use crate::request::rates;
+use crate::request::response::{Reply, Response, bad_request, not_found};
 
 /// The version of RabbitMQ whose API this is. Tools choose their requests by it.
 pub const VERSION: &str = "4.2.5";
-/// The name of the node, and of the cluster.
+/// The name of the node, and of the cluster until it gets another.
 pub const NODE: &str = "rabbit@tabmq";
 
 /// The flags that clients look for before they use a feature that tabmq has.
-const FEATURE_FLAGS: [&str; 6] = [
+const FEATURE_FLAGS: [&str; 8] = [
     "classic_queue_type_delivery_support",
+    "detailed_queues_endpoint",
     "direct_exchange_routing_v2",
     "implicit_default_bindings",
     "quorum_queue",
+    "stream_filtering",
     "stream_queue",
     "virtual_host_metadata",
 ];
 
+/// The plugins of RabbitMQ whose work tabmq does.
+const PLUGINS: [&str; 10] = [
+    "rabbitmq_consistent_hash_exchange",
+    "rabbitmq_delayed_message_exchange",
+    "rabbitmq_jms_topic_exchange",
+    "rabbitmq_management",
+    "rabbitmq_random_exchange",
+    "rabbitmq_recent_history_exchange",
+    "rabbitmq_shovel",
+    "rabbitmq_shovel_management",
+    "rabbitmq_stomp",
+    "rabbitmq_web_stomp",
+];
+
 pub fn overview(call: &Call) -> Reply<Json> {
-    let (queues, vhosts) = (&*call.queues, call.visible_vhosts());
+    let (queues, vhosts, host) = (&*call.queues, call.visible_vhosts(), call.host());
     let is_visible = |user: &str| call.caller.is_monitor() || call.caller.is(user);
     let connections =
         queues.connections().filter(|it| it.client.protocol.is_some() && is_visible(&it.client.user));
     let (connections, channels) =
         connections.fold((0, 0), |(n, channels), it| (n + 1, channels + it.sessions));
     let sum = |count: &dyn Fn(&str) -> usize| vhosts.iter().map(|vhost| count(vhost)).sum::<usize>();
-    let exchange_type = |name: &str| json!({ "name": name, "description": "", "enabled": true });
+    let exchange_type = |(name, description): (&str, &str)| json!({ "name": name, "description": description, "enabled": true });
+    let all = queues.vhost_stats();
+    let stats = Vec::from_iter(vhosts.iter().filter_map(|vhost| all.get(vhost).copied()));
+    let listeners = || host.listeners().filter(|_| call.caller.is_monitor());
+    let contexts = listeners().filter(|it| matches!(it.protocol, "http" | "https")).map(
+        |it| json!({ "node": NODE, "description": "tabmq management", "path": "/", "port": it.port.to_string() }),
+    );
+    let cluster_tags = global_parameter(queues, "cluster_tags").filter(Json::is_object);
     Ok(json!({
         "management_version": VERSION,
         "rabbitmq_version": VERSION,
@@ -39,16 +63,20 @@ pub fn overview(call: &Call) -> Reply<Json> {
         "product_version": env!("CARGO_PKG_VERSION"),
         "erlang_version": "",
         "erlang_full_version": "",
-        "cluster_name": NODE,
+        "cluster_name": cluster_name(queues),
+        "cluster_tags": cluster_tags.unwrap_or(json!({})),
         "node": NODE,
-        "rates_mode": "none",
+        "node_tags": json!({}),
+        "rates_mode": "basic",
         "default_queue_type": "classic",
         "disable_stats": false,
         "enable_queue_totals": false,
+        "is_op_policy_updating_enabled": false,
         "statistics_db_event_queue": 0,
-        "exchange_types": (["direct", "fanout", "headers", "topic", "x-delayed-message"].map(exchange_type)),
-        "message_stats": message_stats(queues.counters()),
-        "queue_totals": totals(queues, &vhosts),
+        "exchange_types": EXCHANGE_TYPES.map(exchange_type),
+        "message_stats": call.rates.json(&rates::OF_CLIENTS, &stats),
+        "churn_rates": call.rates.json(&rates::CHURN, &[queues.churn_stats()]),
+        "queue_totals": call.rates.json(&rates::LENGTHS, &stats),
         "object_totals": json!({
             "connections": connections,
             "channels": channels,
@@ -56,30 +84,28 @@ pub fn overview(call: &Call) -> Reply<Json> {
             "exchanges": sum(&|vhost| queues.exchanges(vhost).count()),
             "queues": sum(&|vhost| queues.queues(vhost).count()),
         }),
-        "listeners": Vec::<Json>::new(),
-        "contexts": Vec::<Json>::new(),
+        "listeners": Json::from_iter(listeners().map(|it| listener_json(&it))),
+        "contexts": Json::from_iter(contexts),
     }))
 }
 
-/// The numbers of messages in all queues of these virtual hosts.
-pub fn totals(queues: &Queues, vhosts: &[Name]) -> Json {
-    let all = vhosts.iter().flat_map(|vhost| queues.queues(vhost));
-    let (ready, unacked) = all.fold((0, 0), |(ready, unacked), it| (ready + it.ready, unacked + it.unacked));
-    message_counts(ready, unacked)
-}
-
-pub fn message_counts(ready: u64, unacked: u64) -> Json {
-    json!({ "messages": ready + unacked, "messages_ready": ready, "messages_unacknowledged": unacked })
-}
-
-/// Counts without rates, as RabbitMQ has them with `rates_mode` none.
-pub fn message_stats(counters: Counters) -> Json {
+pub fn listener_json(listener: &Listener) -> Json {
     json!({
-        "publish": counters.published,
-        "deliver_get": counters.delivered,
-        "ack": counters.acked,
-        "redeliver": counters.redelivered,
+        "node": NODE,
+        "protocol": listener.protocol,
+        "ip_address": listener.address,
+        "port": listener.port,
+        "tls": listener.expires.is_some(),
     })
+}
+
+/// The queues keep its value as the text of its JSON.
+pub fn global_parameter(queues: &Queues, name: &str) -> Option<Json> {
+    serde_json::from_str(queues.parameter("", "", name).and_then(Value::as_str)?).ok()
+}
+
+pub fn cluster_name(queues: &Queues) -> Json {
+    global_parameter(queues, "cluster_name").filter(Json::is_string).unwrap_or(NODE.into())
 }
 
 pub fn node(call: &Call, name: &str) -> Reply<Json> {
@@ -87,20 +113,30 @@ pub fn node(call: &Call, name: &str) -> Reply<Json> {
     if name != NODE {
         return Err(not_found());
     }
-    Ok(json!({
+    let node = json!({
         "name": NODE,
         "type": "disc",
         "running": true,
         "being_drained": false,
-        "mem_alarm": call.blocked.map(resource) == Some("memory"),
-        "disk_free_alarm": call.blocked.map(resource) == Some("disk"),
+        "mem_alarm": call.blocked.map(alarm) == Some("memory"),
+        "disk_free_alarm": call.blocked.map(alarm) == Some("disk"),
         "partitions": Vec::<Json>::new(),
-        "enabled_plugins": ["rabbitmq_delayed_message_exchange", "rabbitmq_management"],
-    }))
+        "cluster_links": Vec::<Json>::new(),
+        "enabled_plugins": PLUGINS,
+        "rates_mode": "basic",
+        "rabbitmq_version": VERSION,
+        // These mean nothing here, but rabbitmqadmin refuses a node without them.
+        "run_queue": 0,
+        "proc_total": 0,
+        "fd_total": 0,
+        "disk_free_limit": 0,
+    });
+    let churn = call.rates.json(&rates::CHURN, &[call.queues.churn_stats()]);
+    Ok(merged(merged(churn, call.host().node()), node))
 }
 
 /// RabbitMQ's alarm for a reason to block publishers. A journal that is unavailable counts as its disk.
-fn resource(reason: &str) -> &'static str {
+pub fn alarm(reason: &str) -> &'static str {
     if reason == "lowMemory" { "memory" } else { "disk" }
 }
 
@@ -123,38 +159,36 @@ pub fn feature_flags() -> Json {
     FEATURE_FLAGS.map(flag).into()
 }
 
-pub fn aliveness(call: &Call, vhost: &str) -> Reply<Json> {
-    call.see(vhost)?;
-    allowed(call.caller.has_access(vhost, call.queues), "Access refused.")?;
-    Ok(json!({ "status": "ok" }))
+/// They are all enabled already.
+pub fn enable_feature_flag(call: &Call, name: &str) -> Reply {
+    call.administrator()?;
+    let unknown = || bad_request(format!("tabmq has no feature flag '{name:.255}'"));
+    FEATURE_FLAGS.contains(&name).then(|| Response::empty(204)).ok_or_else(unknown)
 }
 
-/// A check of `/api/health/checks/`. A server that answers has loaded its journal, so only an alarm can fail one.
-pub fn health(call: &Call, check: &[&str]) -> Reply<Json> {
-    let ok = json!({ "status": "ok" });
-    let failed = |facts| Err(Response::json(503, &merged(json!({ "status": "failed" }), facts)));
-    match *check {
-        ["alarms" | "local-alarms"] => call.blocked.map_or(Ok(ok), |why| {
-            failed(json!({
-                "reason": format!("There are alarms in effect: publishers are blocked ({why})"),
-                "alarms": [json!({ "node": NODE, "resource": resource(why) })],
-            }))
-        }),
-        ["protocol-listener", protocols] => {
-            let is_served = |name: &&str| matches!(&*name.to_ascii_lowercase(), "amqp" | "amqp091" | "http");
-            let missing: Vec<&str> = protocols.split(',').filter(|name| !is_served(name)).collect();
-            if missing.is_empty() {
-                return Ok(merged(ok, json!({ "protocols": ["amqp", "http"] })));
-            }
-            failed(
-                json!({ "reason": "No active listener", "missing": missing, "protocols": ["amqp", "http"] }),
-            )
-        }
-        ["virtual-hosts" | "is-in-service" | "ready-to-serve-clients" | "node-is-quorum-critical"]
-        | ["below-node-connection-limit" | "reached-target-cluster-size"]
-        | ["metadata-store", "initialized", ..]
-        | ["certificate-expiration", _, _]
-        | ["quorum-queues-without-elected-leaders", ..] => Ok(ok),
-        _ => Err(not_found()),
-    }
+/// What RabbitMQ 4.2 has deprecated and tabmq does, so that a team can find it before it upgrades.
+pub fn deprecated_features(call: &Call, only_used: bool) -> Reply<Json> {
+    call.administrator()?;
+    let all = &*call.queues;
+    let mut queues = all.vhosts().flat_map(|(vhost, _)| all.queues(vhost));
+    let mut sessions = all.connections().flat_map(|connection| all.sessions(connection.id));
+    let features = [
+        ("global_qos", "A prefetch that a channel's consumers share", sessions.any(|it| it.prefetch > 0)),
+        (
+            "transient_nonexcl_queues",
+            "Queues that are neither durable nor exclusive",
+            queues.any(|it| !it.spec.durable && it.owner.is_none()),
+        ),
+    ];
+    let listed = features.into_iter().filter(|(.., is_used)| *is_used || !only_used);
+    Ok(Json::from_iter(listed.map(|(name, description, _)| {
+        json!({
+            "name": name,
+            "desc": description,
+            "deprecation_phase": "permitted_by_default",
+            "state": "permitted",
+            "doc_url": "",
+            "provided_by": "rabbit",
+        })
+    })))
 }

@@ -4,30 +4,38 @@ use serde_json::{Value as Json, json};
 use tabmq_base::sorted::sort_short;
 use tabmq_queues::policy::Policy;
 use tabmq_queues::settings::QueueType;
-use tabmq_queues::{Error, ExchangeSpec, ExchangeView, Name, QueueSpec, QueueView, Queues};
+use tabmq_queues::stats::Stat;
+use tabmq_queues::{Error, ExchangeSpec, ExchangeView, Name, QueueSpec, QueueView};
 
 use crate::request::call::Call;
 use crate::request::json::{Fields, merged, short, table_json};
+use crate::request::rates;
 use crate::request::response::{Reply, Response, bad_request, not_found};
 use crate::resources::{clients, status};
 
 pub fn exchanges(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
-        list.extend(call.queues.exchanges(&vhost).map(|exchange| exchange_json(&vhost, &exchange)));
+        list.extend(call.queues.exchanges(&vhost).map(|exchange| exchange_json(call, &vhost, &exchange)));
     }
     Ok(list.into())
 }
 
 pub fn exchange(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.see(vhost)?;
-    Ok(exchange_json(vhost, &call.queues.exchange(vhost, name).ok_or_else(not_found)?))
+    Ok(exchange_json(call, vhost, &call.queues.exchange(vhost, name).ok_or_else(not_found)?))
 }
 
-fn exchange_json(vhost: &str, exchange: &ExchangeView) -> Json {
+fn exchange_json(call: &Call, vhost: &str, exchange: &ExchangeView) -> Json {
     let mut json = exchange_definition(vhost, exchange);
     if let Some((name, _)) = exchange.policy {
         json["policy"] = (**name).into();
+    }
+    // As in RabbitMQ, an exchange has none before its first message.
+    if let Some(stats) =
+        call.queues.exchange_stats(vhost, exchange.name).filter(|it| it.get(Stat::Published) > 0)
+    {
+        json["message_stats"] = call.rates.json(&rates::OF_EXCHANGE, &[stats]);
     }
     if exchange.spec.kind == "x-delayed-message" {
         json["messages_delayed"] = exchange.delayed.into();
@@ -79,7 +87,7 @@ pub fn queues(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     for vhost in call.vhosts(vhost)? {
         let mut queues: Vec<_> = call.queues.queues(&vhost).collect();
         sort_short(&mut queues, |one, other| one.name < other.name);
-        list.extend(queues.iter().map(|queue| queue_json(call.queues, &vhost, queue)));
+        list.extend(queues.iter().map(|queue| queue_json(call, &vhost, queue)));
     }
     Ok(list.into())
 }
@@ -87,13 +95,14 @@ pub fn queues(call: &Call, vhost: Option<&str>) -> Reply<Json> {
 pub fn queue(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.see(vhost)?;
     let queues = &*call.queues;
-    let mut json = queue_json(queues, vhost, &queues.queue(vhost, name).ok_or_else(not_found)?);
+    let mut json = queue_json(call, vhost, &queues.queue(vhost, name).ok_or_else(not_found)?);
     json["consumer_details"] =
         queues.consumers_of(vhost, name).map(|it| clients::consumer_json(queues, vhost, &it)).collect();
     Ok(json)
 }
 
-fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
+fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
+    let queues = &*call.queues;
     let definition = |(_, policy): (&Name, &Policy)| table_json(&policy.definition);
     // A delivery that waits for the journal has reached no client.
     let unsent = queues.unsent_count(vhost, queue.name);
@@ -108,10 +117,26 @@ fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
         "message_bytes": queue.ready_bytes + queue.unacked_bytes,
         "message_bytes_ready": queue.ready_bytes,
         "message_bytes_unacknowledged": queue.unacked_bytes,
-        "message_stats": status::message_stats(queue.counters),
+        "memory": queues.queue_memory(vhost, queue.name),
+        "messages": queue.ready + queue.unacked,
+        "messages_ready": queue.ready + unsent,
+        "messages_unacknowledged": queue.unacked - unsent,
     });
-    let counts = status::message_counts(queue.ready + unsent, queue.unacked - unsent);
-    let mut json = merged(merged(queue_definition(vhost, queue), state), counts);
+    let mut json = queue_definition(vhost, queue);
+    if let Some(stats) = queues.queue_stats(vhost, queue.name).filter(|_| call.rates.are_wanted()) {
+        json = merged(json, call.rates.json(&rates::LENGTHS, &[stats]));
+        json["message_stats"] = call.rates.json(&rates::OF_QUEUE, &[stats]);
+    }
+    json = merged(json, state);
+    if queue.settings.kind != QueueType::Classic {
+        json = merged(
+            json,
+            json!({ "leader": status::NODE, "members": [status::NODE], "online": [status::NODE] }),
+        );
+    }
+    if let Some(consumer) = queues.consumers_of(vhost, queue.name).next().filter(|it| it.spec.exclusive) {
+        json["exclusive_consumer_tag"] = String::from_utf8_lossy(&consumer.spec.tag).into();
+    }
     if queue.settings.kind == QueueType::Quorum {
         let (held, held_bytes) = queues.held_dead_letters(vhost, queue.name);
         json["messages"] = (queue.ready + queue.unacked + held).into();

@@ -185,6 +185,34 @@ fn health_checks_report_a_blocked_journal() {
 }
 
 #[test]
+fn the_ports_of_the_host_are_listed_and_checked() {
+    let listeners = json!([
+        { "protocol": "amqp/ssl", "host": "127.0.0.1", "port": 5672, "expires": 10 * 24 * 3_600_000 },
+        { "protocol": "http/web-stomp", "host": "::", "port": 15674 },
+    ]);
+    let host = format!("tabmq_host={}", json!({ "listeners": listeners, "node": { "processors": 2 } }));
+    let mut server = Server::new();
+    server.connect(7, "guest");
+    server.check(&format!(
+        r#"
+        GET overview?{host}&columns=listeners.port => 200 {{"listeners":[{{"port":5672}},{{"port":15674}}]}}
+        GET nodes?{host}&columns=processors => 200 [{{"processors":2}}]
+        GET connections?{host}&columns=ssl => 200 [{{"ssl":true}}]
+        GET health/checks/port-listener/5672?{host} => 200 {{"status":"ok","port":5672}}
+        GET health/checks/port-listener/1?{host} => 503 {{"status":"failed","reason":"No active listener","missing":1,"ports":[5672,15674]}}
+        GET health/checks/port-listener/x?{host} => 400 Invalid port
+        GET health/checks/protocol-listener/AMQPS,web-stomp?{host} => 200
+        GET health/checks/protocol-listener/amqp?{host} => 503 No active listener
+        GET health/checks/protocol-listener/amqp0-9-1 => 200
+        GET health/checks/protocol-listener/amqp1.0 => 503
+        GET health/checks/certificate-expiration/1/weeks?{host} => 200
+        GET health/checks/certificate-expiration/11/days?{host} => 503 Certificates expiring
+        GET health/checks/certificate-expiration/1/hours?{host} => 400 Unit must be
+        "#
+    ));
+}
+
+#[test]
 fn a_change_is_answered_after_its_commit() {
     let mut server = Server::new();
     for line in [
@@ -230,6 +258,8 @@ fn any_request_gets_one_response() {
         "policies",
         "definitions",
         "tabmq/queues",
+        "parameters/shovel",
+        "global-parameters",
     ];
     let rest = [
         "",
@@ -252,6 +282,7 @@ fn any_request_gets_one_response() {
         "pattern",
         "queues",
         "metadata",
+        "value",
     ];
     for value in ["null", "-1", "1e400", "18446744073709551615", r#""""#, "[[]]", r#"{"":{}}"#] {
         let body = fields.map(|field| format!(r#""{field}":{value}"#)).join(",");

@@ -67,6 +67,54 @@ export default {
     for (const one of (await api('GET', `queues/${vhost}/q/bindings`)).body)
       log(pick(one, 'source destination destination_type routing_key arguments properties_key'))
   },
+  async 'the counts and fields that tools read'({ ch, api, vhost, log }) {
+    await ch.queue('q')
+    await ch.do('ConfirmSelect')
+    await ch.do('BasicQos', { prefetchCount: 1 })
+    for (const key of ['q', 'q', 'missing']) ch.publish('', key, 'a')
+    await ch.consume('q')
+    const statsOf = (path, isDone) =>
+      until(`the counts of ${path} are there`, async () => {
+        const found = [(await api('GET', path)).body].flat()[0]
+        return found?.message_stats && isDone(found.message_stats, found) && found
+      })
+    const queue = await statsOf(
+      `queues/${vhost}/q`,
+      (stats, it) => stats.publish === 2 && stats.deliver === 1 && it.messages === 2 && it.consumer_details.length,
+    )
+    log(pick(queue.message_stats, 'publish deliver deliver_no_ack get deliver_get ack redeliver'))
+    log(`${[queue.memory, queue.messages_details.rate, queue.message_stats.ack_details.rate].map((it) => typeof it)}`)
+    log(pick(queue.consumer_details[0], 'consumer_timeout prefetch_count ack_required'))
+    const channel = await statsOf(
+      `vhosts/${vhost}/channels`,
+      (stats, it) => stats.confirm === 3 && stats.drop_unroutable === 1 && stats.deliver === 1 && it.prefetch_count,
+    )
+    log(pick(channel, 'confirm transactional prefetch_count'))
+    log(pick(channel.message_stats, 'publish confirm drop_unroutable return_unroutable'))
+    const exchange = await statsOf(
+      `exchanges/${vhost}/amq.default`,
+      (stats) => stats.publish_in === 3 && stats.publish_out === 2,
+    )
+    log(pick(exchange.message_stats, 'publish_in publish_out'))
+    log(
+      Object.keys((await api('GET', 'overview')).body.churn_rates)
+        .sort()
+        .join(' '),
+    )
+  },
+  async 'global parameters'({ api, log }) {
+    for (const [method, body] of [
+      ['PUT', { value: { a: [1] } }],
+      ['PUT', { value: 'b' }],
+      ['PUT', {}],
+      ['GET'],
+      ['DELETE'],
+      ['DELETE'],
+    ]) {
+      const { status, body: reply } = await api(method, 'global-parameters/compared', body)
+      log(`${method}: ${status} ${pick(reply ?? {}, 'error value')}`)
+    }
+  },
   async 'publish and get'({ ch, api, vhost, log }) {
     await ch.queue('q')
     const properties = { delivery_mode: 2, headers: { n: 1 }, message_id: 'id' }
