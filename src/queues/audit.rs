@@ -116,9 +116,9 @@ const SETTINGS: &[Row] = &[
     works(Consumer, "exclusive", "Refuses other consumers.").unless("Only classic queues have exclusive consumers."),
     ignored(Consumer, "no-local", "As in RabbitMQ, a connection also receives its own messages."),
 
-    works(Definitions, "users vhosts permissions policies exchanges queues bindings", "Are imported."),
-    ignored(Definitions, "parameters global_parameters topic_permissions limits",
-        "tabmq has no shovels, federation, operator policies, topic permissions, or limits for users and virtual hosts."),
+    works(Definitions, "users vhosts permissions global_parameters policies exchanges queues bindings parameters", "Are imported."),
+    ignored(Definitions, "topic_permissions limits",
+        "tabmq has no topic permissions, and no limits for users and virtual hosts."),
 
     works(Connect, "accept-version heart-beat client-id", "Set the version, the heartbeats and the JMS client id."),
     works(Connect, "login passcode", "Log in to a port that has users.")
@@ -169,7 +169,7 @@ mod tests {
             Exchange => ("RABBITMQ", "exchange"),
             Binding => ("RABBITMQ", "binding"),
             Consumer => ("RABBITMQ", "consumer"),
-            Definitions => ("RABBITMQ", "definitions"),
+            Definitions => ("MANAGEMENT", "definitions"),
             Connect => ("STOMP", "ActiveMQ: CONNECT"),
             Publish => ("STOMP", "ActiveMQ: SEND"),
             Subscribe => ("STOMP", "ActiveMQ: SUBSCRIBE"),
@@ -188,7 +188,7 @@ mod tests {
 
     #[test]
     fn the_docs_have_the_table() {
-        for page in ["RABBITMQ", "STOMP", "ACTIVEMQ"] {
+        for page in ["RABBITMQ", "MANAGEMENT", "STOMP", "ACTIVEMQ"] {
             let path = format!("{}/../../docs/{page}.md", env!("CARGO_MANIFEST_DIR"));
             let text = std::fs::read_to_string(&path).unwrap();
             let (before, rest) = text.split_once(HEAD).unwrap();

@@ -101,6 +101,8 @@ export interface Link {
   disconnect(): void
   /** Makes an error an instance of the classes that 'tabmq' exports. */
   restored(plain: { name: string; message: string }): Error
+  /** Where the brokers run: lets the inspector of a management port join the cluster. */
+  admitPage?: (page: string, port: MessagePort, gone: Promise<void>) => void
   /** Passes a worker's URL through the package's policy for Trusted Types. */
   trusted?: typeof import('../platform/workers.js').trusted
   /** The queues, from the first call of `openQueues` until they are closed. */

@@ -73,13 +73,13 @@ function closeOnAbort(cluster, signal) {
 
 /** Joins a cluster that runs in Node. @param {string | URL} url the address from `ui` */
 export async function joinCluster(url) {
-  const { host, searchParams } = new URL(URL.canParse(url) ? url : 'http://nowhere')
+  const { protocol, host, searchParams } = new URL(URL.canParse(url) ? url : 'http://nowhere')
   const token = searchParams.get('join')
   if (!token) throw new TabmqOptionError('url', 'must be the address that cluster.ui() or npx tabmq --ui has given')
   const feed = new Feed()
   const visit = new Visit(feed)
   try {
-    await asking(() => visit.open(`ws://${host}/ui/${token}`))
+    await asking(() => visit.open(`${protocol === 'https:' ? 'wss' : 'ws'}://${host}/ui/${token}`))
   } catch (error) {
     visit.close()
     throw error
@@ -129,8 +129,10 @@ export class ClusterTab {
     })
     const link = (this.#queueLink = ownership.queueLink = queueLink(this, feed, ownership))
     const tab = /** @type {Api} */ (/** @type {unknown} */ (this))
-    if (ownership instanceof Ownership)
+    if (ownership instanceof Ownership) {
       ownership.loadQueues = async () => ({ module: link.module ?? (await importAmqp()), tab })
+      link.admitPage = (page, port, gone) => ownership.admit(page, port, gone)
+    }
     /** @type {import('../embed/types.js').ClusterLink['observe']} */
     const observe = (listener, replay) => {
       if (replay) for (const event of feed.snapshot().past) listener(withMemberPairs(event))

@@ -7,6 +7,7 @@ import { basename } from 'node:path'
 import { test } from 'node:test'
 import { run } from '../../../package/bundlers/tools.mjs'
 import { fromRoot, resultFile } from '../../../support/browser.mjs'
+import './rabbit-hole.mjs'
 
 const HERE = fromRoot('tests/clients/rabbitmq/suites')
 // For its own style of tracebacks pytest parses the sources, which crashes Python 3.11 if a finalizer runs meanwhile.

@@ -12,9 +12,17 @@ const SILENCE_MS = 20000
 /** The time in which a page must agree that its connection closes, in ms. A frozen page does not. */
 const CLOSE_WAIT_MS = 1000
 /** The most pages that are connected at the same time. */
-const PAGES_MAX = 100
+export const PAGES_MAX = 100
 /** The most TCP connections, also those that load the page's files or have not said what they want. */
 const SOCKETS_MAX = 1000
+
+/** The options of a WebSocket server for pages. */
+export const PAGE_SOCKETS = {
+  maxPayload: MESSAGE_BYTES_MAX,
+  closeTimeout: CLOSE_WAIT_MS,
+  // Without one of its own, a browser would end the connection before it gets the reason.
+  handleProtocols: (/** @type {Set<string>} */ offered) => (offered.has(SUBPROTOCOL) ? SUBPROTOCOL : [...offered][0]),
+}
 
 export class Entrance {
   #command
@@ -66,15 +74,7 @@ export class Entrance {
       response.writeHead(403, { 'content-type': 'text/plain; charset=utf-8' }).end(`tabmq: ${sentence}\n`)
     }))
     http.maxConnections = SOCKETS_MAX
-    const options = {
-      server: http,
-      maxPayload: MESSAGE_BYTES_MAX,
-      closeTimeout: CLOSE_WAIT_MS,
-      // Without one of its own, a browser would end the connection before it gets the reason.
-      handleProtocols: (/** @type {Set<string>} */ offered) =>
-        offered.has(SUBPROTOCOL) ? SUBPROTOCOL : [...offered][0],
-    }
-    const server = new WebSocketServer(options)
+    const server = new WebSocketServer({ ...PAGE_SOCKETS, server: http })
     this.#server = server
     http.listen(port, this.#host)
     await once(server, 'listening').catch((error) => {
@@ -136,20 +136,23 @@ export class Entrance {
 
   /** @param {import('ws').WebSocket} socket */
   #admit(socket) {
-    let isThere = true
-    const beats = setInterval(() => {
-      if (!isThere) return socket.terminate()
-      isThere = false
-      socket.ping()
-    }, SILENCE_MS / 2)
-    socket.on('pong', () => (isThere = true))
+    keepAlive(socket)
     this.#pages++
-    socket.on('close', () => {
-      this.#pages--
-      clearInterval(beats)
-    })
+    socket.on('close', () => this.#pages--)
     this.#onPage(socket)
   }
+}
+
+/** Pings a page, and ends its connection when it stops answering. @param {import('ws').WebSocket} socket */
+export function keepAlive(socket) {
+  let isThere = true
+  const beats = setInterval(() => {
+    if (!isThere) return socket.terminate()
+    isThere = false
+    socket.ping()
+  }, SILENCE_MS / 2)
+  socket.on('pong', () => (isThere = true))
+  socket.on('close', () => clearInterval(beats))
 }
 
 /** Why a page's WebSocket was closed. @param {number} code @param {string} reason */

@@ -3,11 +3,6 @@ import { readFile } from 'node:fs/promises'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The folder of the package. */
-const PACKAGE = fileURLToPath(new URL('.', import.meta.url))
-/** By the beginning of the path; the first that fits is taken. @type {Record<string, string>} */
-const FOLDERS = { '/sdk/': PACKAGE, '/': join(PACKAGE, 'ui') }
-
 /** @type {Record<string, string>} */
 const TYPES = {
   '.css': 'text/css',
@@ -18,24 +13,32 @@ const TYPES = {
   '.wasm': 'application/wasm',
 }
 
+/** The folder of the package; '' if a bundler has hidden it. A thread's script is no file, and must be told. */
+export const packageFolder = () =>
+  import.meta.url?.startsWith('file:') ? fileURLToPath(new URL('.', import.meta.url)) : ''
+
 /**
  * Answers requests with files of these types, and others with 404.
  * @type {import('node:http').RequestListener}
  */
 export const site = async (request, response) => {
-  const body = await contents(request.url ?? '').catch(() => null)
-  if (!body) return void response.writeHead(404).end()
+  const file = await fileAt(packageFolder(), request.url ?? '')
+  if (!file) return void response.writeHead(404).end()
   // The package may be replaced by another version while a browser still has this one.
-  response.writeHead(200, { 'content-type': body.type, 'cache-control': 'no-cache' }).end(body.bytes)
+  response.writeHead(200, { 'content-type': file.type, 'cache-control': 'no-cache' }).end(file.bytes)
 }
 
-/** @param {string} url */
-async function contents(url) {
+/** Null if the page has no such file. @param {string} folder of the package @param {string} url */
+export async function fileAt(folder, url) {
+  if (!folder || !URL.canParse(url, 'http://localhost')) return null
   // URL resolves `..`. An escaped slash stays escaped, so the path can't leave the folder.
   const { pathname } = new URL(url, 'http://localhost')
   const path = pathname.endsWith('/') ? `${pathname}index.html` : pathname
   const type = TYPES[extname(path)]
-  const prefix = Object.keys(FOLDERS).find((start) => path.startsWith(start))
-  if (!type || prefix === undefined) return null
-  return { type, bytes: await readFile(join(FOLDERS[prefix], path.slice(prefix.length))) }
+  if (!type || !path.startsWith('/')) return null
+  const file = path.startsWith('/sdk/') ? join(folder, path.slice('/sdk/'.length)) : join(folder, 'ui', path)
+  return readFile(file).then(
+    (bytes) => ({ type, bytes }),
+    () => null,
+  )
 }

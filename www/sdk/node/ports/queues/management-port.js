@@ -1,10 +1,14 @@
-// The HTTP port of the management API. The queue server checks the login and answers; this file keeps sites out.
+// The HTTP port of the management API and the inspector. The queue server checks the login and answers;
+// this file keeps sites out.
 // Everybody knows the password of guest, and any site can make a browser send requests to this machine. So the port is
 // on loopback, a request must name this machine as its host, and it must not come from another origin's page.
 import { once } from 'node:events'
+import { availableParallelism, totalmem } from 'node:os'
 import { bind } from '../bind.js'
 import { isLocalName, nameIn } from '../hosts.js'
+import { Inspector, plainText } from '../page/inspector.js'
 import { jsonText } from '../../config/json-text.js'
+import { builtin } from '../../security/builtin.js'
 
 /** The only address that the port has. */
 export const MANAGEMENT_HOST = '127.0.0.1'
@@ -22,27 +26,47 @@ const TIMEOUTS = {
 /** A connection that neither sends nor takes a byte for this time is closed, in ms. */
 const SILENCE_MS = 120000
 
-const POINTER = `This is the RabbitMQ-compatible management API of tabmq. Begin with /api/overview. Unless you have set users, log in as guest with the password guest.
-For a page with the queues, start tabmq with --ui, or call cluster.ui().
-`
+const API_POINTER =
+  'This is the RabbitMQ-compatible management API of tabmq. Begin with /api/overview. Unless you have set users, log in as guest with the password guest.'
+const INSPECTOR_POINTER = 'Open this address in a browser to inspect the queues.'
+const NO_INSPECTOR =
+  'The inspector needs brokers that run in this process. With tabmq attach, use the tab that runs the cluster. With --journal, there is only the API.'
+/** What RabbitMQ serves beside its API, by the first part of the path. @type {Map<string, string>} */
+const NOT_SERVED = new Map([
+  ['metrics', 'tabmq has no Prometheus plugin. Use an exporter that reads the management API.'],
+  ['cli', 'tabmq does not serve rabbitmqadmin. Install it from its own releases.'],
+])
 
-/** @typedef {{ status: number, body: string, headers?: Record<string, string> }} Answer */
+/** @typedef {import('../page/inspector.js').Answer} Answer */
 
 export class ManagementPort {
   #request
   #server
   #scheme
+  #listeners
+  #inspector
 
   /**
    * @param {import('../../../net/queue-tunnel.js').QueueServer['request']} request rejects if no server answers
    * @param {import('../../security/index.js').Security} security
+   * @param {{ listeners: import('./queue-ports.js').Listener[], inspector?: import('../page/inspector.js').InspectorLink }}
+   *   process listeners: all open ports, at any time
    */
-  constructor(request, security) {
+  constructor(request, security, { listeners, inspector }) {
     this.#request = request
+    this.#listeners = listeners
+    this.#inspector = inspector && new Inspector(inspector, (header) => this.#isAdministrator(header))
     this.#scheme = security.scheme('http')
-    this.#server = security.createHttpServer(TIMEOUTS, (request, response) => this.#serve(request, response))
+    const options = { ...TIMEOUTS, IncomingMessage: upgradingToWebSockets() }
+    this.#server = security.createHttpServer(options, (request, response) => this.#serve(request, response))
     this.#server.maxConnections = CONNECTIONS_MAX
     this.#server.timeout = SILENCE_MS
+    this.#server.on('upgrade', (request, socket, head) => {
+      // `close` follows.
+      socket.on('error', () => {})
+      if (this.#inspector && !this.#objection(request)) return void this.#inspector.upgrade(request, socket, head)
+      socket.end('HTTP/1.1 403 Forbidden\r\nconnection: close\r\n\r\n', () => socket.destroy())
+    })
   }
 
   /** @param {import('node:http').IncomingMessage} request @param {import('node:http').ServerResponse} response */
@@ -69,35 +93,94 @@ export class ManagementPort {
   async close() {
     const closed = once(this.#server.close(), 'close')
     this.#server.closeAllConnections()
+    this.#inspector?.close()
     await closed
+  }
+
+  /** @param {import('node:http').IncomingMessage} request @returns {Answer | undefined} */
+  #objection({ headers: { host = '', origin } }) {
+    if (!isLocalName(nameIn(host)))
+      return refusal(403, 'forbidden', 'This host name is not admitted. Use 127.0.0.1 or localhost.')
+    if (origin !== undefined && origin !== `${this.#scheme}://${host}`)
+      return refusal(403, 'forbidden', "Pages can't use this port. In a page, call api() of openQueues().")
   }
 
   /** @param {import('node:http').IncomingMessage} request @returns {Promise<Answer>} */
   async #answer(request) {
     const { method = '', url = '', headers } = request
-    const { host = '', origin, authorization = '' } = headers
-    if (!isLocalName(nameIn(host)))
-      return refusal(403, 'forbidden', 'This host name is not admitted. Use 127.0.0.1 or localhost.')
-    if (origin !== undefined && origin !== `${this.#scheme}://${host}`)
-      return refusal(403, 'forbidden', "Pages can't use this port. In a page, call api() of openQueues().")
-    if (/^\/(api\/?)?(\?|$)/.test(url))
-      return { status: 200, body: POINTER, headers: { 'content-type': 'text/plain; charset=utf-8' } }
-    if (!url.startsWith('/api/')) return refusal(404, 'Object Not Found', 'Not Found')
+    const objection = this.#objection(request)
+    if (objection) return objection
+    if (/^\/api\/?(\?|$)/.test(url)) return plainText(200, API_POINTER)
+    if (!url.startsWith('/api/')) return this.#answerOutsideApi(request)
     // Never without a login: the queue server takes such a request for one of its own program.
-    const login = loginOf(authorization)
+    const login = loginOf(headers.authorization ?? '')
     if (!login) return { status: 401, body: '' }
     let body
     try {
-      body = jsonText(await bodyOf(request))
+      body = jsonText(await fileOf(await bodyOf(request), headers['content-type']))
     } catch (error) {
       return refusal(400, 'bad_request', error.message)
     }
-    const path = withReason(url, headers['x-reason'])
+    // The reason for closing a connection is a header in RabbitMQ's API.
+    const path = withParameters(url, { tabmq_host: JSON.stringify(this.#host()), reason: headers['x-reason'] })
     const answer = await this.#request({ method: method === 'HEAD' ? 'GET' : method, path, body, login })
     // A new binding's address comes as the body.
     if (answer.status !== 201 || !answer.body) return answer
     return { status: 201, body: '', headers: { location: JSON.parse(answer.body).location } }
   }
+
+  /** @param {import('node:http').IncomingMessage} request @returns {Answer | Promise<Answer>} */
+  #answerOutsideApi({ method, url = '', headers: { accept = '', authorization = '' } }) {
+    const [, first] = url.split(/[/?]/)
+    const reason = NOT_SERVED.get(first)
+    if (reason) return refusal(404, 'Object Not Found', reason)
+    // Readiness checks expect 200 here without a login. Java's HttpURLConnection asks for HTML and GIFs.
+    const isBrowser = accept.includes('text/html') && !accept.includes('image/gif')
+    if (first === '' && !(isBrowser && this.#inspector))
+      return plainText(200, `${API_POINTER}\n${this.#inspector ? INSPECTOR_POINTER : NO_INSPECTOR}`)
+    if (!this.#inspector || (method !== 'GET' && method !== 'HEAD'))
+      return refusal(404, 'Object Not Found', 'The paths of the management API begin with /api/.')
+    return this.#inspector.answer(url, authorization)
+  }
+
+  /** Undefined if no queue server can tell. @param {string} authorization */
+  async #isAdministrator(authorization) {
+    const login = loginOf(authorization)
+    if (!login) return false
+    const answer = await this.#request({ method: 'GET', path: '/api/whoami', body: '', login }).catch(() => null)
+    if (!answer || answer.status >= 500) return undefined
+    return answer.status === 200 && JSON.parse(answer.body).tags.includes('administrator')
+  }
+
+  /** What only this process knows, for src/management/request/host.rs. */
+  #host() {
+    const node = {
+      os_pid: String(process.pid),
+      uptime: Math.round(process.uptime() * 1000),
+      processors: availableParallelism(),
+      mem_used: process.memoryUsage.rss(),
+      mem_limit: totalmem(),
+    }
+    return { listeners: this.#listeners, node }
+  }
+}
+
+/**
+ * A class of requests that only upgrade to a WebSocket. Node would hand over the socket for any header Upgrade, and
+ * Java's HttpClient offers HTTP/2 that way.
+ */
+function upgradingToWebSockets() {
+  class Request extends builtin('http').IncomingMessage {}
+  /** @type {WeakSet<Request>} */ const upgrading = new WeakSet()
+  Object.defineProperty(Request.prototype, 'upgrade', {
+    get() {
+      return upgrading.has(this) && /^websocket$/i.test(this.headers.upgrade)
+    },
+    set(isUpgrade) {
+      upgrading[isUpgrade ? 'add' : 'delete'](this)
+    },
+  })
+  return Request
 }
 
 /** @param {number} status @param {string} error @param {string} reason @returns {Answer} */
@@ -110,10 +193,20 @@ function loginOf(header) {
   return user === undefined ? null : { user, password }
 }
 
-/** The reason for closing a connection is a header in RabbitMQ's API. @param {string} url @param {unknown} reason */
-function withReason(url, reason) {
-  if (typeof reason !== 'string') return url
-  return `${url}${url.includes('?') ? '&' : '?'}reason=${encodeURIComponent(reason)}`
+/** Puts them first, so that they win over the client's. @param {string} url @param {Record<string, unknown>} parameters */
+function withParameters(url, parameters) {
+  const [, path, query] = /^([^?]*)\??(.*)$/s.exec(url) ?? []
+  const given = Object.entries(parameters).filter(([, value]) => value !== undefined)
+  return `${path}?${given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&')}&${query}`
+}
+
+/** The field `file` of a form, as `curl -F` sends it; any other body as it is. @param {Buffer} body */
+async function fileOf(body, type = '') {
+  if (!/^multipart\/form-data/i.test(type)) return body
+  const form = new Response(new Uint8Array(body), { headers: { 'content-type': type } }).formData()
+  const file = (await form.catch(() => null))?.get('file')
+  if (!file) throw new Error("The body must be a form with the field 'file'")
+  return Buffer.from(typeof file === 'string' ? new TextEncoder().encode(file).buffer : await file.arrayBuffer())
 }
 
 /**

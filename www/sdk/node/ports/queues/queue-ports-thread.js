@@ -4,6 +4,7 @@ import { MessageChannel } from 'node:worker_threads'
 import { linkOf } from '../../../amqp/index.js'
 import { HOST_PREFIX } from '../../../cluster/index.js'
 import { followAcceptors } from '../acceptors.js'
+import { inspectorLinkOf } from '../page/pages.js'
 import { PortsThread } from '../ports-thread.js'
 
 /** @typedef {import('../../../amqp/server-worker.js').ServerWorker} ServerWorker */
@@ -57,8 +58,9 @@ export async function openQueuePortsInThread(cluster, door, options) {
 
   link.accessChanged = follow
   follow()
+  const { pages, folder } = inspectorLinkOf(cluster)
   try {
-    return { urls: (await thread.call('open', options)) ?? {}, close }
+    return { urls: (await thread.call('open', options, pages, folder)) ?? {}, close }
   } catch (error) {
     await close()
     throw error

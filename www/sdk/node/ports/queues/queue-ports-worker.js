@@ -7,9 +7,12 @@ const server = new DirectQueues()
 /** @type {import('./queue-ports.js').QueuePorts | undefined} */ let ports
 
 const calls = {
-  /** Resolves with the URLs. @param {Parameters<typeof openQueuePorts>[1]} options */
-  async open(options) {
-    ports = await openQueuePorts(server, options)
+  /**
+   * Resolves with the URLs. @param {Parameters<typeof openQueuePorts>[1]} options
+   * @param {import('node:worker_threads').MessagePort} pages @param {string} folder both for the inspector
+   */
+  async open(options, pages, folder) {
+    ports = await openQueuePorts(server, options, { pages, folder })
     return ports.urls
   },
   /** Stops listening at once. */

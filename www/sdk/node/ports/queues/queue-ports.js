@@ -1,5 +1,6 @@
 // The ports of a queue server: one for each protocol, and the management API. Several services, such as the RabbitMQ and
 // the ActiveMQ of a compose file, can share the server, each with its own ports, users and STOMP dialect.
+import { X509Certificate } from 'node:crypto'
 import { addressOf } from '../../../base/index.js'
 import { ClientPort } from './client-port.js'
 import { EVERYWHERE } from '../hosts.js'
@@ -24,7 +25,8 @@ const KINDS = /** @type {const} */ ({
  * @typedef {{ [Name in PortName as `${Name}Port`]?: number }} PortNumbers
  * @typedef {{ [Name in PortName as `${Name}Url`]?: string }} Urls
  * @typedef {PortNumbers & { stompDialect?: 'activemq' | 'rabbitmq' } & Parameters<typeof checkSecurity>[0]} Service
- * @typedef {{ protocol: string, host: string, port: number }} Listener an open port. protocol: as RabbitMQ names it
+ * @typedef {{ protocol: string, host: string, port: number, expires?: number }} Listener an open port. protocol: as
+ *   RabbitMQ names it. expires: when its certificate does, in ms since the Unix epoch
  * @typedef {Object} QueuePorts
  * @property {Urls} urls of the first port of each kind
  * @property {Urls[]} services the URLs of each of the option `services`
@@ -39,9 +41,10 @@ export const PORT_NAMES = /** @type {PortName[]} */ (Object.keys(KINDS))
  * @param {import('../../../net/queue-tunnel.js').QueueServer} server
  * @param {Service & { host: string, origins?: string[], services?: Service[] }} options host: that of all but the
  *   management API. services: further ports, which inherit only `host` and `origins`
+ * @param {import('../page/inspector.js').InspectorLink} [inspector] if the brokers run in this process
  * @returns {Promise<QueuePorts>}
  */
-export async function openQueuePorts(server, { host, origins = [], services = [], ...own }) {
+export async function openQueuePorts(server, { host, origins = [], services = [], ...own }, inspector) {
   /** @type {{ close(): Promise<unknown> }[]} */ const open = []
   /** @type {Listener[]} */ const listeners = []
   const close = () => Promise.all(open.map((port) => port.close()))
@@ -52,6 +55,7 @@ export async function openQueuePorts(server, { host, origins = [], services = []
       return new ManagementPort(
         security.guardApi((request) => server.request(request)),
         security,
+        { listeners, inspector },
       )
     const stomp = stompDialect === 'rabbitmq' ? 'rabbitmq-stomp' : 'stomp'
     const protocol = name === 'stomp' || name === 'stompWs' ? stomp : name
@@ -67,7 +71,9 @@ export async function openQueuePorts(server, { host, origins = [], services = []
       port instanceof ManagementPort
         ? [MANAGEMENT_HOST, await port.open(number)]
         : [host, await port.open(host, number)]
-    listeners.push({ protocol: KINDS[name].listener[service.tls ? 1 : 0], host: at, port: bound })
+    const { tls } = checkSecurity(service)
+    const expires = tls && Date.parse(new X509Certificate(tls.cert).validTo)
+    listeners.push({ protocol: KINDS[name].listener[service.tls ? 1 : 0], host: at, port: bound, expires })
     const address = addressOf(EVERYWHERE.includes(at) ? '127.0.0.1' : at, bound)
     const path = name === 'stompWs' && service.stompDialect === 'rabbitmq' ? '/ws' : ''
     return `${security.scheme(KINDS[name].scheme)}://${address}${path}`

@@ -1,0 +1,128 @@
+// tabmq's page at the management port. It can change the whole cluster, so only administrators get it.
+//
+// The browser logs in with basic authentication. Not every browser repeats that for a WebSocket, so each load of the
+// page gets a ticket that opens one. A cookie would reach every other port of this machine, too.
+import { randomBytes } from 'node:crypto'
+import { MessageChannel } from 'node:worker_threads'
+import { REFUSED } from '../../../net/index.js'
+import { webSocketServer } from '../../platform.js'
+import { PAGES_MAX, PAGE_SOCKETS, keepAlive } from './entrance.js'
+import { fileAt } from './site.js'
+
+/** The most tickets that wait for their WebSocket, and the most logins that are remembered. The oldest give way. */
+const REMEMBERED_MAX = 100
+/** How often the login of an open page is checked again, in ms. */
+const RECHECK_MS = 10000
+const ONLY_ADMINISTRATORS = 'The inspector needs the login of a user with the tag administrator.'
+
+/**
+ * @typedef {{ pages: import('node:worker_threads').MessagePort, folder: string }} InspectorLink from
+ *   `inspectorLinkOf`. folder: that of the package
+ * @typedef {{ status: number, body: string | Buffer, headers?: Record<string, string> }} Answer
+ */
+
+export class Inspector {
+  #link
+  #isAdministrator
+  /** The Authorization headers of administrators. @type {Set<string>} */ #logins = new Set()
+  /** The header that each ticket was given for. @type {Map<string, string>} */ #tickets = new Map()
+  /** @type {Set<import('node:stream').Duplex>} */ #sockets = new Set()
+
+  /**
+   * @param {InspectorLink} link
+   * @param {(authorization: string) => Promise<boolean | undefined>} isAdministrator undefined if no server can tell
+   */
+  constructor(link, isAdministrator) {
+    this.#link = link
+    this.#isAdministrator = isAdministrator
+  }
+
+  /** The page or one of its files. @param {string} url @param {string} authorization @returns {Promise<Answer>} */
+  async answer(url, authorization) {
+    const isPage = /^\/(index\.html)?(\?|$)/.test(url)
+    // The page loads its views when they are opened, also while the queue server is busy.
+    const may = (!isPage && this.#logins.has(authorization)) || (await this.#check(authorization))
+    if (may === undefined) return plainText(503, 'The queue server is not running, so it cannot check your login.')
+    if (!may) return plainText(401, ONLY_ADMINISTRATORS)
+    const file = await fileAt(this.#link.folder, url)
+    if (!file) return plainText(404, isPage ? "The package's folder ui/ is missing. Install tabmq again." : 'Not Found')
+    const headers = { 'content-type': file.type, 'content-security-policy': "frame-ancestors 'self'" }
+    if (!isPage) return { status: 200, body: file.bytes, headers }
+    const ticket = randomBytes(16).toString('hex')
+    trim(this.#tickets.set(ticket, authorization))
+    const body = String(file.bytes).replace('</head>', `${opening(ticket)}</head>`)
+    return { status: 200, body, headers: { ...headers, 'cache-control': 'no-store' } }
+  }
+
+  /**
+   * Takes a request for a WebSocket, whose Host and Origin are checked.
+   * @param {import('node:http').IncomingMessage} request @param {import('node:stream').Duplex} socket @param {Buffer} head
+   */
+  async upgrade(request, socket, head) {
+    this.#sockets.add(socket.on('close', () => this.#sockets.delete(socket)))
+    const ticket = request.url?.replace(/^\/ui\//, '') ?? ''
+    const authorization = this.#tickets.get(ticket)
+    this.#tickets.delete(ticket)
+    const may = authorization !== undefined && (await this.#check(authorization))
+    const server = new (await webSocketServer())({ ...PAGE_SOCKETS, noServer: true, clientTracking: false })
+    server.handleUpgrade(request, socket, head, (page) => {
+      // `close` follows.
+      page.on('error', () => {})
+      if (!may) return page.close(REFUSED, 'this address has been used: reload the page, and log in')
+      if (this.#sockets.size > PAGES_MAX) return page.close(REFUSED, `${PAGES_MAX} pages are connected already`)
+      this.#relay(page, authorization)
+    })
+  }
+
+  /** Disconnects all pages. */
+  close() {
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  /** An administrator who has killed the queue server from the page stays one. @param {string} authorization */
+  async #check(authorization) {
+    const may = await this.#isAdministrator(authorization)
+    if (may) trim(this.#logins.add(authorization))
+    else if (may === false) this.#logins.delete(authorization)
+    return this.#logins.has(authorization) || may
+  }
+
+  /** @param {import('ws').WebSocket} page @param {string} authorization */
+  #relay(page, authorization) {
+    const { port1, port2 } = new MessageChannel()
+    this.#link.pages.postMessage(port2, [port2])
+    page.binaryType = 'arraybuffer'
+    page.onmessage = ({ data }) => port1.postMessage(data)
+    port1.on('message', (data) => (data.code ? page.close(data.code, data.reason) : page.send(data)))
+    const checks = setInterval(async () => {
+      if ((await this.#check(authorization)) === false) page.close(REFUSED, 'your login is no longer valid')
+    }, RECHECK_MS)
+    page.on('close', () => {
+      clearInterval(checks)
+      port1.postMessage(null)
+    })
+    keepAlive(page)
+  }
+}
+
+/** @param {number} status @param {string} text @returns {Answer} */
+export const plainText = (status, text) => ({
+  status,
+  body: `${text}\n`,
+  headers: { 'content-type': 'text/plain; charset=utf-8' },
+})
+
+/**
+ * Puts the ticket where the page looks for it, and opens RabbitMQ's queues unless the address names a view. A page
+ * whose address has the password could fetch nothing, so it is loaded again without.
+ * @param {string} ticket
+ */
+const opening = (ticket) => `<script>
+if (new URL(document.baseURI).username) location.replace(location.origin + '/?join' + location.hash)
+else history.replaceState(null, '', '?join=${ticket}' + (location.hash.length > 2 ? location.hash : '#/queues'))
+</script>`
+
+/** @param {Set<string> | Map<string, string>} all */
+function trim(all) {
+  if (all.size > REMEMBERED_MAX) all.delete(all.keys().next().value ?? '')
+}

@@ -1,0 +1,57 @@
+// Lets the pages that have a WebSocket to this process join its cluster (tabs/websocket-join.js).
+import { randomUUID } from 'node:crypto'
+import { EventEmitter } from 'node:events'
+import { MessageChannel } from 'node:worker_threads'
+import { QUEUE_LINK } from '../../../base/index.js'
+import { FarPort, Tunnel, VERSION } from '../../../net/index.js'
+import { packageFolder } from './site.js'
+
+/**
+ * @typedef {(page: string, port: MessagePort, gone: Promise<void>) => void} Admit lets a page join
+ * @typedef {ConstructorParameters<typeof Tunnel>[0] & EventEmitter} PageSocket it emits `close`
+ * @typedef {import('node:worker_threads').MessagePort} NodePort
+ */
+
+const WEBSOCKET_OPEN = 1
+
+/** @param {PageSocket} socket @param {Admit} admit */
+export function servePage(socket, admit) {
+  const id = randomUUID()
+  /** @type {FarPort | null} */ let port = null
+  const tunnel = new Tunnel(socket, (message) => {
+    if (port) return port.heard(message)
+    // The page is ready to hear the state of the cluster.
+    port = new FarPort(tunnel, () => socket.close())
+    const gone = new Promise((resolve) => socket.on('close', () => resolve(undefined)))
+    admit(id, /** @type {MessagePort} */ (/** @type {unknown} */ (port)), gone)
+  })
+  socket.on('close', () => tunnel.ended())
+  tunnel.say({ version: VERSION, tab: id })
+}
+
+/**
+ * What a management port needs for its inspector (inspector.js), which may be in another thread. That sends a port for
+ * each page through `pages`. It carries the WebSocket's messages, `{ code, reason }` to close it, and null at its end.
+ * @param {import('../../../index.js').Cluster} cluster whose brokers run in this process
+ * @returns {import('./inspector.js').InspectorLink}
+ */
+export function inspectorLinkOf(cluster) {
+  /** @type {Admit} */ const admit = Object(cluster)[QUEUE_LINK].admitPage
+  const { port1, port2 } = new MessageChannel()
+  port1.on('message', (/** @type {NodePort} */ page) => {
+    /** @type {PageSocket} */
+    const socket = Object.assign(new EventEmitter(), {
+      readyState: WEBSOCKET_OPEN,
+      binaryType: '',
+      onmessage: null,
+      send: (/** @type {unknown} */ data) => page.postMessage(data),
+      close: (/** @type {number | undefined} */ code, reason = '') => page.postMessage({ code: code ?? 1000, reason }),
+    })
+    page.on('message', (data) => (data === null ? page.close() : socket.onmessage({ data })))
+    page.on('close', () => socket.emit('close'))
+    page.unref()
+    servePage(socket, admit)
+  })
+  port1.unref()
+  return { pages: port2, folder: packageFolder() }
+}
