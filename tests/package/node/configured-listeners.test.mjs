@@ -143,7 +143,12 @@ test('users and tls apply to the listeners whose protocol has them, or else to a
   const mixed = configOf('', 'PLAINTEXT://:1,SASL_PLAINTEXT://:2,SSL://:3')
   const inside = configOf('PLAINTEXT://localhost:1,SASL_PLAINTEXT://kafka:2')
   const fromFiles = { services: [service(inside, '1:1 2:2')], usersAreFromFiles: true }
+  const withPem = {
+    services: [service(configOf('PLAINTEXT://localhost:1,SSL://kafka:2'), '1:1 2:2')],
+    tlsIsFromFiles: true,
+  }
   checkAll([
+    [{}, { tls, command: withPem }, 'PLAINTEXT 1>localhost:1, SSL/SSL 2'],
     [configOf('', 'A://:1,B://:2'), { users, tls }, 'A/SASL_SSL 1, B/SASL_SSL 2'],
     [mixed, {}, 'PLAINTEXT 1, SASL_PLAINTEXT 2, SSL 3'],
     [mixed, { users, tls }, 'SASL_PLAINTEXT/SASL_PLAINTEXT 2, PLAINTEXT 1, SSL/SSL 3'],

@@ -15,6 +15,7 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
  * @typedef {Object} Command
  * @property {Service[]} [services] the brokers of `--config-file`, in the order of their ids
  * @property {boolean} [usersAreFromFiles] they are then only for the listeners that have SASL
+ * @property {boolean} [tlsIsFromFiles] it is then only for the listeners that have SSL
  * @typedef {{ config: Record<string, unknown>, published?: Map<number, number> }} Service
  * @typedef {import('./configured-address.js').Configured & { isBetweenBrokers: boolean }} Configured
  * @typedef {import('./listeners.js').Listener} Listener
@@ -60,10 +61,13 @@ export function configuredListeners(config, options) {
     const isFirst = configured === chosen
     // `users` and `tls` hold for all listeners, unless the configs say which ones they are for.
     const deciding = isFirst ? candidates : brokers[0]
-    const gets = (/** @type {typeof hasTls} */ has) =>
-      has(configured.protocol) || !deciding.some((one) => has(one.protocol))
-    const isLoginWanted = command?.usersAreFromFiles ? hasLogin(configured.protocol) : gets(hasLogin)
-    const protocol = protocolWith(users && isLoginWanted, tls && gets(hasTls))
+    /** @param {typeof hasTls} has @param {boolean} [isFromFiles] */
+    const gets = (has, isFromFiles) =>
+      has(configured.protocol) || (!isFromFiles && !deciding.some((one) => has(one.protocol)))
+    const protocol = protocolWith(
+      users && gets(hasLogin, command?.usersAreFromFiles),
+      tls && gets(hasTls, command?.tlsIsFromFiles),
+    )
     warnings.push(...protocolWarnings(configured, protocol))
     const isRaised = (/** @type {typeof hasTls} */ has) =>
       has(protocol) && !has(configured.protocol) && brokers[0].some((one) => has(one.protocol))

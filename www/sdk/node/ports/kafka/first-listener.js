@@ -18,6 +18,7 @@ const FOR_OUTSIDE = /HOST|EXTERNAL|OUTSIDE|PUBLIC/
  */
 export function firstOf(listeners, { port, users, tls, command }) {
   const wantsLogin = Boolean(users) && !command?.usersAreFromFiles
+  const wantsTls = Boolean(tls) && !command?.tlsIsFromFiles
   const candidates = preferred(listeners, [
     (one) => Boolean(port) && (publishedPort(one) ?? one.advertised?.port) === port,
     (one) => Boolean(port) && one.port === port,
@@ -30,7 +31,7 @@ export function firstOf(listeners, { port, users, tls, command }) {
   ])
   const [chosen] = preferred(candidates, [
     (one) => hasLogin(one.protocol) === wantsLogin,
-    (one) => hasTls(one.protocol) === Boolean(tls),
+    (one) => hasTls(one.protocol) === wantsTls,
     (one) => !one.isBetweenBrokers,
     (one) => FOR_OUTSIDE.test(one.name),
   ])

@@ -119,7 +119,7 @@ function addressWarnings({ name, host: own, advertisedOf, configuredOf }, ports)
       return `advertised.listeners sends clients to ${address}. If that does not lead here, set advertise (--advertise 127.0.0.1)`
     if (host || !configured.host || isLoopback(configured.host)) return []
     const instead = EVERYWHERE.includes(own) ? `port ${port} of the address that they have used` : address
-    return `listener ${name} sends clients to ${instead}, because ${addressOf(configured.host, configured.port)} may not lead here. If it does, set advertise (--advertise)`
+    return `listener ${name} sends clients to ${instead}, because ${addressOf(configured.host, configured.port)} may not lead here. If it does, set advertise or listeners (--advertise, --listener)`
   })
   return warnings.slice(0, 1)
 }
