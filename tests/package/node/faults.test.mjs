@@ -4,10 +4,17 @@ import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
+import { samplesOf } from '../../docs/pages.mjs'
 import { defer, fromRoot, kafkajs, open, sendTo, until } from '../../support/node.mjs'
 
 const NO_RETRY = { retry: { retries: 0 } }
 const ends = async (cluster, topic) => (await cluster.kafka().admin().fetchTopicOffsets(topic)).map(({ high }) => +high)
+
+/** Runs a module in a process of its own, and returns what it has printed. @param {string} code */
+async function runProgram(code) {
+  const program = code.replace("'tabmq'", `'${pathToFileURL(fromRoot('dist/sdk/node.js'))}'`)
+  return (await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program])).stdout
+}
 
 async function producerOf(t, brokers, options = {}) {
   const producer = kafkajs(brokers, options).producer(NO_RETRY)
@@ -238,15 +245,18 @@ test('a test waits until a fault has fired', async (t) => {
 })
 
 test('a wait keeps the process alive, also with fake timers, and a fault without one does not', async () => {
-  const program = `
+  const printed = await runProgram(`
     import { mock } from 'node:test'
-    import { createCluster } from '${pathToFileURL(fromRoot('dist/sdk/node.js'))}'
+    import { createCluster } from 'tabmq'
     const cluster = await createCluster({ brokers: 1 })
     mock.timers.enable()
     const fault = cluster.injectFault({ api: 'Produce', delayMs: 1 })
-    console.log(await fault.fired({ timeout: 200 }).catch((error) => error.name))`
-  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program])
-  assert.equal(stdout, 'KafkaJSTimeout\n')
+    console.log(await fault.fired({ timeout: 200 }).catch((error) => error.name))`)
+  assert.equal(printed, 'KafkaJSTimeout\n')
+})
+
+test('the first example of FAULTS.md runs to its end', async () => {
+  assert.equal(await runProgram(`${samplesOf('docs/FAULTS.md')[0]}\nconsole.log(hits.length)`), '2\n')
 })
 
 test('a wrong fault is refused by the name of its option', async (t) => {
