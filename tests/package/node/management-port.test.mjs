@@ -114,7 +114,7 @@ test('only an administrator gets the inspector, and a ticket opens one WebSocket
   /** @param {string} login @param {string} [path] @param {Record<string, string>} [more] */
   const browse = (login, path = '/', more = {}) =>
     fetch(url + path, { headers: { accept: 'text/html', authorization: `Basic ${btoa(login)}`, ...more } })
-  const ticket = async () => String(/\?join=(\w+)/.exec(await (await browse('ann:p')).text())?.[1])
+  const ticket = async () => String(/'join', '(\w+)'/.exec(await (await browse('ann:p')).text())?.[1])
   assert.equal((await browse('ann:p', '/js/main.js')).status, 200)
   for (const login of ['', 'ann:wrong', 'bob:p'])
     for (const path of ['/', '/index.html', '/js/main.js', '/sdk/package.json']) {

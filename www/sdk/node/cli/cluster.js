@@ -26,6 +26,7 @@ import { openControlPort } from './control/port.js'
 import { controlRoutes } from './control/routes.js'
 import { isLoopback } from '../ports/hosts.js'
 import { saslOf } from './login-flags.js'
+import { inspectorLinkOf } from '../ports/page/pages.js'
 import { openQueuePorts } from '../ports/queues/queue-ports.js'
 
 /** The flags whose names are not those of the package's options. @type {Record<string, string>} */
@@ -152,7 +153,9 @@ async function runCluster() {
   const addresses = await listen(cluster)
   const hasQueues = [own, ...services].some((ports) => hasPorts(ports))
   const queues = hasQueues ? await startQueues(cluster, definitions) : undefined
-  const { urls, services: opened } = queues ? await serveQueues(queues) : { urls: {}, services: [] }
+  const { urls, services: opened } = queues
+    ? await serveQueues(queues, inspectorLinkOf(cluster))
+    : { urls: {}, services: [] }
   cluster.on('event', (event) => {
     // The package itself warns of storage.
     if (event.type === 'workerState' && event.facts.state === 'crashed' && !isOfStorage(event.facts.coded))
@@ -231,9 +234,12 @@ function hint(commands) {
   return needs.length > 0 ? `Clients need ${needs.join(' and ')}: see LOGINS.md in the package.\n` : commands
 }
 
-/** Opens the queue server's ports. @param {import('../../amqp.js').Queues} queues */
-async function serveQueues(queues) {
-  const ports = await openQueuePorts(queues, { host, origins: values.origin, ...own, services })
+/**
+ * Opens the queue server's ports.
+ * @param {import('../../amqp.js').Queues} queues @param {Parameters<typeof openQueuePorts>[2]} [inspector]
+ */
+async function serveQueues(queues, inspector) {
+  const ports = await openQueuePorts(queues, { host, origins: values.origin, ...own, services }, inspector)
   closeQueues = () => queues.close().finally(ports.close)
   return ports
 }

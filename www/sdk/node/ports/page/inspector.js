@@ -117,10 +117,13 @@ export const plainText = (status, text) => ({
  * whose address has the password could fetch nothing, so it is loaded again without.
  * @param {string} ticket
  */
-const opening = (ticket) => `<script>
-if (new URL(document.baseURI).username) location.replace(location.origin + '/?join' + location.hash)
-else history.replaceState(null, '', '?join=${ticket}' + (location.hash.length > 2 ? location.hash : '#/queues'))
-</script>`
+const opening = (ticket) => `<script>{
+const url = new URL(location.origin + '/' + location.search)
+url.searchParams.set('join', '${ticket}')
+url.hash = location.hash.length > 2 ? location.hash : '#/queues'
+if (new URL(document.baseURI).username) location.replace(url)
+else history.replaceState(null, '', url)
+}</script>`
 
 /** @param {Set<string> | Map<string, string>} all */
 function trim(all) {
