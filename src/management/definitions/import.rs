@@ -357,7 +357,14 @@ impl Import<'_> {
         match (source, &binding.destination) {
             // Each queue has this one.
             ("", Destination::Queue(_)) if binding.key == name => Ok(()),
-            ("", _) => self.skip("the default exchange routes only by the names of queues"),
+            // It routes nothing in RabbitMQ either, so the response does not differ.
+            ("", _) => {
+                let text = format!(
+                    "ignored the binding of '{name}' to the default exchange, which routes only by the names of queues."
+                );
+                self.queues.warn("bindings to the default exchange", name, &text);
+                Ok(())
+            }
             (_, Destination::Exchange(_)) if name.is_empty() => {
                 self.skip("the default exchange takes no bindings")
             }

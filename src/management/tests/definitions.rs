@@ -126,7 +126,7 @@ fn what_only_rabbitmq_can_load_is_skipped_with_all_that_needs_it() {
     let (status, body) = server.request(&format!("POST definitions?tabmq_host={{}} {definitions}"));
     let sentences = body["ignored"].as_array().unwrap().iter().map(|it| it.as_str().unwrap());
     let labels = Vec::from_iter(sentences.map(|it| it.split([' ', ':']).next().unwrap())).join(" ");
-    let expected = "users[1] policies[0] policies[1] exchanges[0] queues[1] queues[2] queues[3] bindings[0] bindings[3] parameters[0] parameters[1]";
+    let expected = "users[1] policies[0] policies[1] exchanges[0] queues[1] queues[2] queues[3] bindings[0] parameters[0] parameters[1]";
     assert_eq!((status, &*labels), (200, expected), "{body}");
     assert_eq!(server.queues.warnings().len(), 11, "over HTTP the console has them too");
     assert!(!body.to_string().contains("secret"));
