@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { connectKafka } from '../../../../dist/sdk/node.js'
+import { certificate } from '../../../support/certificates.mjs'
 import { defer, freePorts, kafkajs, sendTo, tabmq, until } from '../../../support/node.mjs'
 import { Stomp } from '../../../support/stomp.mjs'
 import { test, testMore } from '../../../support/tiers.mjs'
@@ -162,6 +163,21 @@ testMore('a file with only RabbitMQ opens no Kafka port, and a port in use is na
   const [url] = /amqp:\S+/.exec(lines[0])
   assert.deepEqual(lines, [`the queue server is at ${url}`, `started m\ufffdq at ${url}`])
   await client(t, url)
+})
+
+testMore('each port that is published for a listener opens, with the certificate of the file', async (t) => {
+  const [{ cert, key }, first] = await Promise.all([certificate(t), freePorts(2)])
+  const environment = { KAFKA_LISTENERS: 'SSL://:9093', KAFKA_SSL_KEYSTORE_LOCATION: '/certs/store.pem' }
+  const more = { ports: [`${first}:9093`, `${first + 1}:9093`], volumes: ['.:/certs'] }
+  const folder = folderWith(t, {
+    'compose.yml': { services: { k: kafka(environment, more) } },
+    'store.pem': key + cert,
+  })
+  await up(t, '--config-file', folder)
+  for (const port of [first, first + 1]) {
+    const admin = await adminOf(t, { brokers: [`127.0.0.1:${port}`], ssl: { ca: cert } })
+    assert.equal((await admin.describeCluster()).brokers[0].port, port)
+  }
 })
 
 testMore('--listener opens several listeners', async (t) => {

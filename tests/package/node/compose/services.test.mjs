@@ -35,12 +35,13 @@ test('brokers are told from their clients, tools and controllers', (t) => {
   const special = {
     zk: { image: 'quay.io/strimzi/kafka', command: 'bin/zookeeper-server-start.sh zk.properties' },
     quorum: kafka({ KAFKA_PROCESS_ROLES: 'controller' }),
+    voter: kafka({}, { volumes: ['./voter.properties:/mnt/shared/config/server.properties'] }),
     off: kafka({}, { deploy: { replicas: 0 } }),
   }
   const plan = withServices(
     t,
     { ...brokers, ...others, ...special },
-    { 'broker/Dockerfile': 'ARG V=7\nFROM ubuntu/kafka:$V' },
+    { 'voter.properties': 'process.roles=controller', 'broker/Dockerfile': 'ARG V=7\nFROM ubuntu/kafka:$V' },
   )
   assert.deepEqual(
     plan.brokers.map(({ name }) => name),
@@ -50,7 +51,7 @@ test('brokers are told from their clients, tools and controllers', (t) => {
     plan.skipped.map(({ why }) => why),
     [
       ...Object.keys(others).map(() => 'not a broker'),
-      ...['tabmq needs no ZooKeeper', 'the brokers are their own controllers', 'it has no replicas'],
+      ...['tabmq needs no ZooKeeper', ...Array(2).fill('the brokers are their own controllers'), 'it has no replicas'],
     ],
   )
   const bus = { image: 'ours/bus', environment: LISTENERS, ports }
@@ -63,7 +64,7 @@ test('the brokers become one cluster, whose configs they accept', (t) => {
     kafka({ ...common, KAFKA_NODE_ID: id, KAFKA_NUM_PARTITIONS: `${id}1`, KAFKA_BROKER_RACK: id, CLUSTER_ID: 'abc' })
   const { count, brokers, config, clusterId, warnings } = withServices(t, { b: broker('7'), a: broker('0') })
   assert.deepEqual([count, clusterId, brokers.map(({ name }) => name)], [2, 'abc', ['a', 'b']])
-  assert.deepEqual(config, { 'offsets.topic.replication.factor': '2', KAFKA_NODE_ID: '0', 'num.partitions': '01' })
+  assert.deepEqual(config, { 'offsets.topic.replication.factor': '2', 'num.partitions': '01' })
   assert.deepEqual(
     warnings.map((sentence) => sentence.replace(/(log\.roll\.ms).*/, '$1')),
     [
@@ -92,6 +93,7 @@ test("configs come from each image's variables, files and flags", (t) => {
       kafka({ N: '4' }, { command: ['sh', '-c', start], volumes: ['./conf/server.properties:/etc/my.properties'] }),
       { 'num.partitions': '4', 'log.roll.ms': '6' },
     ],
+    [kafka({ 'num.partitions': '7' }), { 'num.partitions': '7' }],
     [{ image: 'spotify/kafka', environment: { ADVERTISED_PORT: '1' } }, { 'advertised.port': '1' }],
     [
       { image: 'redpandadata/redpanda', command: redpanda },

@@ -60,7 +60,9 @@ export function readPlan(flags, overrides) {
 /** The files that `docker compose up` reads in a folder. @param {string} folder */
 function defaultFilesIn(folder) {
   const path = DEFAULT_NAMES.map((name) => join(folder, name)).find(isFile)
-  return path ? [path, ...overrideOf(path)] : refuse(`--config-file: ${folder} has no ${DEFAULT_NAMES.join(' or ')}`, 2)
+  return path
+    ? [path, ...overrideOf(path)]
+    : refuse(`--config-file: ${folder} has none of ${DEFAULT_NAMES.join(', ')}`, 2)
 }
 
 /** @param {string} path */

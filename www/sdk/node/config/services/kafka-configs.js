@@ -4,8 +4,7 @@ import { parseProperties } from '../config-file.js'
 import { within } from '../compose/project.js'
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { configNamed } from '../config-names.js'
-import { redpandaConfigs } from './redpanda.js'
-import { startsRedpanda } from './roles.js'
+import { redpandaConfigs, startsRedpanda } from './redpanda.js'
 
 /** @typedef {import('../config-file.js').Config} Config */
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -47,7 +46,7 @@ export function kafkaConfigs(service) {
       Object.hasOwn(ALIASES, name) && value ? [pair(ALIASES[name], value)] : [],
     ),
     ...mounted,
-    ...named(/^KAFKA_(?!CFG_)/),
+    ...named(/^KAFKA_(?!CFG_)|^[a-z]+\./),
     ...named(/^KAFKA_CFG_/),
     ...flagValues(start, '--override').flatMap((text) => {
       const [, name, value] = /^([\w.-]+)=(.+)$/s.exec(text) ?? []

@@ -2,7 +2,6 @@
 import { listenersIn } from '../../ports/kafka/index.js'
 import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
 import { kafkaCertificate } from './certificates.js'
-import { byName } from './kafka-configs.js'
 import { usersOfBroker, usersOfCommands } from './kafka-users.js'
 
 /** @typedef {import('../config-file.js').Config} Config */
@@ -23,7 +22,9 @@ import { usersOfBroker, usersOfCommands } from './kafka-users.js'
 
 /** They make a cluster, but no broker's config. */
 const READ_HERE = /^((kraft\.)?cluster\.id|create\.topics(\.separator)?|advertised\.(host\.name|port)|port)$/
-const FOR_LOGINS = /(^|\.)(sasl|ssl|tls)\.|^(client|inter\.broker)\.(user|password)s?$|^certificate\.password$/
+const FOR_LOGINS = /(^|\.)(sasl|ssl|tls)\.|^(client|inter\.broker)\.(user|password)s?$|^(certificate\.password|opts)$/
+/** It gives the services their order. */
+const NODE_ID = /^(node|broker)\.id$/
 /** The configs that can't be larger than the cluster. */
 const NEEDS_BROKERS = /\.replication\.factor$|\.min\.isr$|^min\.insync\.replicas$/
 
@@ -69,7 +70,7 @@ export function sharedConfigs(brokers, { count, overridden, refusalOf }, warn) {
   const found = { unknown: [], differing: [], lowered: [] }
   const usable = [...shared].flatMap(([name, [written, value]]) => {
     if (overridden.includes(name) || FOR_LISTENERS.includes(name) || READ_HERE.test(name)) return []
-    if (hasLogins && FOR_LOGINS.test(name)) return []
+    if ((hasLogins && FOR_LOGINS.test(name)) || (brokers[0].name && NODE_ID.test(name))) return []
     if (isIdle(written)) return [/** @type {Config} */ ([written, value])]
     const refusal = refusalOf(name, value, false)
     if (refusal?.startsWith('Unknown')) found.unknown.push(written)
@@ -86,29 +87,6 @@ export function sharedConfigs(brokers, { count, overridden, refusalOf }, warn) {
   if (found.lowered.length > 0)
     warn(`these configs are lowered to ${count}, the number of brokers (--brokers): ${found.lowered.join(', ')}`)
   return usable
-}
-
-/**
- * The configs by Kafka's names, without the advertised listeners that can't be read, as after an unset variable.
- * @param {Config[]} configs @param {Warn} warn
- */
-export function usableConfig(configs, warn) {
-  const config = byName(configs)
-  for (const name of ['listeners', 'advertised.listeners'].filter((one) => one in config))
-    config[name] = config[name]
-      // In a list of variables, quotes are part of the value.
-      .replace(/['"]/g, '')
-      .split(',')
-      .filter((item) => {
-        try {
-          return listenersIn({ 'advertised.listeners': item })
-        } catch {
-          warn(`ignored '${item.trim().slice(0, 100)}' in ${name}, which is not NAME://HOST:PORT`)
-          return false
-        }
-      })
-      .join()
-  return config
 }
 
 /** @param {Broker} broker */
@@ -145,27 +123,4 @@ export function securityIn(brokers, commands, { hasUsers, hasTls }, warn) {
     warn('client certificates are not checked')
   const named = users.filter(([name]) => !name.includes(':'))
   return { users: named.length > 0 ? Object.fromEntries(named) : undefined, tls }
-}
-
-/**
- * What `listen` needs to know of a broker, and the published ports that are not its listeners'.
- * @param {Broker} broker
- */
-export function listeningOf({ config, published }) {
-  const listeners = listenersIn(config)
-  const inside = listeners.map(({ port, advertised }) => port ?? advertised?.port)
-  if (listeners.length === 0) inside.push(Number(config.port ?? 9092))
-  const told = listeners.map(({ advertised }) => advertised?.port)
-  // Of several ports that lead to one listener, clients are sent to the advertised one.
-  const chosen = new Map(
-    [...(published ?? [])].map(([port, all]) => [port, all.find((one) => told.includes(one)) ?? all[0]]),
-  )
-  return {
-    config,
-    protocols: listeners.map(({ protocol }) => protocol),
-    published: published && chosen,
-    otherPorts: [...(published ?? [])].flatMap(([port, all]) =>
-      all.filter((one) => one && (!inside.includes(port) || one !== chosen.get(port))),
-    ),
-  }
 }

@@ -11,6 +11,11 @@ const PROPERTIES = {
   cluster_id: 'cluster.id',
 }
 
+/** Its image also runs the client rpk. @param {import('../compose/service.js').Service} service */
+export const startsRedpanda = ({ images, commands }) =>
+  images.some((image) => /(^|\/)redpanda(-nightly|-unstable)?$/.test(image)) &&
+  (commands.length === 0 || /(^|\s)start(\s|$)/.test(commands.flat().join(' ')))
+
 /** @param {import('../compose/service.js').Service} service @returns {import('../config-file.js').Config[]} */
 export function redpandaConfigs({ commands }) {
   // Its files put a flag and its value into one item, which the image splits.

@@ -1,5 +1,6 @@
 // Tells the brokers of a compose file from its other services.
-import { flagValues } from '../compose/shell.js'
+import { byName, kafkaConfigs } from './kafka-configs.js'
+import { startsRedpanda } from './redpanda.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {'kafka' | 'rabbitmq' | 'activemq' | 'artemis' | 'controller' | 'zookeeper' | 'other'} Role */
@@ -92,12 +93,6 @@ function publishesListener(service) {
   return ports.length === 0 ? service.images.length === 0 : ports.some((port) => named.has(port))
 }
 
-/** @param {Service} service */
-export function startsRedpanda(service) {
-  if (!imageNames(service).some((image) => /^redpanda(-nightly|-unstable)?$/.test(image))) return false
-  return service.commands.length === 0 || /(^|\s)start(\s|$)/.test(service.commands.flat().join(' '))
-}
-
 /** False if the service has a broker's image or variables only for a command of its own. @param {Service} service */
 function runsKafka(service) {
   const words = service.commands.flat()
@@ -114,13 +109,10 @@ function runsKafka(service) {
 }
 
 /** @param {Service} service @returns {Role} */
-function kafkaRole({ env, commands }) {
-  const words = commands.flat()
-  const overridden = flagValues(words, '--override').find((pair) => pair.startsWith('process.roles='))
-  const roles =
-    overridden ?? env.get('KAFKA_CFG_PROCESS_ROLES') ?? env.get('KAFKA_PROCESS_ROLES') ?? env.get('NODE_ROLE')
+function kafkaRole(service) {
+  const roles = byName(kafkaConfigs(service))['process.roles'] ?? service.env.get('NODE_ROLE')
   const isController = roles
     ? roles.includes('controller') && !roles.includes('broker')
-    : words.some((word) => word.endsWith('controller.properties'))
+    : service.commands.flat().some((word) => word.endsWith('controller.properties'))
   return isController ? 'controller' : 'kafka'
 }

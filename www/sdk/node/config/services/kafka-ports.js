@@ -1,0 +1,69 @@
+// What `listen` needs to know of a broker's listeners and published ports. It decides where they open.
+import { PORT_MAX } from '../../../base/index.js'
+import { listenersIn } from '../../ports/kafka/index.js'
+import { byName } from './kafka-configs.js'
+
+/** @typedef {import('../config-file.js').Config} Config @typedef {import('./kafka.js').Warn} Warn */
+
+const KAFKA_PORT = 9092
+
+/**
+ * The configs by Kafka's names, without the advertised listeners that can't be read, as after an unset variable.
+ * @param {Config[]} configs @param {Warn} warn
+ */
+export function usableConfig(configs, warn) {
+  const config = byName(configs)
+  for (const name of ['listeners', 'advertised.listeners'].filter((one) => one in config))
+    config[name] = config[name]
+      // In a list of variables, quotes are part of the value.
+      .replace(/['"]/g, '')
+      .split(',')
+      .filter((item) => {
+        try {
+          return listenersIn({ 'advertised.listeners': item })
+        } catch {
+          warn(`ignored '${item.trim().slice(0, 100)}' in ${name}, which is not NAME://HOST:PORT`)
+          return false
+        }
+      })
+      .join()
+  return config
+}
+
+/**
+ * A listener has one port on this machine, so each further one that is published for it becomes a listener of its own.
+ * @param {import('./kafka.js').Broker} broker
+ */
+export function listeningOf({ config, published }) {
+  const configured = listenersIn(config)
+  const listeners =
+    configured.length > 0 ? configured : listenersIn({ listeners: `PLAINTEXT://:${Number(config.port) || KAFKA_PORT}` })
+  const byPort = new Map(listeners.map((listener) => [listener.port ?? listener.advertised?.port, listener]))
+  /** @type {Map<number, number>} */ const ports = new Map()
+  /** @type {number[]} */ const otherPorts = []
+  /** @type {{ name: string, protocol: string, port: number }[]} */ const copies = []
+  for (const [inside, outside] of published ?? []) {
+    const listener = byPort.get(inside)
+    const first = outside.find((port) => port === listener?.advertised?.port) ?? outside.find(Boolean) ?? 0
+    ports.set(inside, first)
+    for (const port of new Set(outside.filter(Boolean)))
+      if (!listener) otherPorts.push(port)
+      else if (port !== first) {
+        // Any port of the container would do that the file does not use.
+        const unused = PORT_MAX - copies.length
+        copies.push({ name: `${listener.name}_${copies.length + 2}`, protocol: listener.protocol, port: unused })
+        ports.set(unused, port)
+      }
+  }
+  const all = [...listeners, ...copies]
+  const withCopies = copies.length > 0 && {
+    listeners: all.flatMap(({ name, port }) => (port === undefined ? [] : `${name}://:${port}`)).join(),
+    'listener.security.protocol.map': all.map(({ name, protocol }) => `${name}:${protocol}`).join(),
+  }
+  return {
+    config: { ...config, ...withCopies },
+    protocols: listeners.map(({ protocol }) => protocol),
+    published: published && ports,
+    otherPorts,
+  }
+}
