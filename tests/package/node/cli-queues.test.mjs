@@ -6,7 +6,11 @@ import { freePorts, gateway, open, tabmq, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { DEFINITIONS, api, client, fileOf, serving, take, takenPort } from './queue-tools.mjs'
 
-const JSON_TEXT = JSON.stringify({ ...DEFINITIONS, parameters: [{ name: 'copy', component: 'shovel' }] }, null, 2)
+const JSON_TEXT = JSON.stringify(
+  { ...DEFINITIONS, parameters: [{ name: 'copy', component: 'federation-upstream' }] },
+  null,
+  2,
+)
 
 testMore('the command loads definitions in each encoding, and closes its clients with a reason', async (t) => {
   for (const [contents, signal] of /** @type {const} */ ([
@@ -25,7 +29,7 @@ testMore('the command loads definitions in each encoding, and closes its clients
     assert.match(String(await connected.closed), /320 \(CONNECTION-FORCED\)/)
     assert.deepEqual(await closed, [0, null])
     assert.deepEqual(printed.err.trimEnd().split('\n').sort(), [
-      `tabmq: warning: ${path}: ignored parameters[0] 'copy': tabmq has no shovel`,
+      `tabmq: warning: ${path}: ignored parameters[0] 'copy': tabmq has no federation`,
       "tabmq: warning: ignored 'x-label' of queue 'orders' in vhost '/'. tabmq does not know this setting.",
     ])
   }
