@@ -166,14 +166,19 @@ testMore('a file with only RabbitMQ opens no Kafka port, and a port in use is na
 })
 
 testMore('each port that is published for a listener opens, with the certificate of the file', async (t) => {
-  const [{ cert, key }, first] = await Promise.all([certificate(t), freePorts(2)])
-  const environment = { KAFKA_LISTENERS: 'SSL://:9093', KAFKA_SSL_KEYSTORE_LOCATION: '/certs/store.pem' }
-  const more = { ports: [`${first}:9093`, `${first + 1}:9093`], volumes: ['.:/certs'] }
+  const [{ cert, key }, first] = await Promise.all([certificate(t), freePorts(3)])
+  const environment = {
+    KAFKA_LISTENERS: 'PLAINTEXT://:9092,SSL://:9093',
+    KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://localhost:${first + 2},SSL://k:9093`,
+    KAFKA_SSL_KEYSTORE_LOCATION: '/certs/store.pem',
+  }
+  const more = { ports: [`${first}:9093`, `${first + 1}:9093`, `${first + 2}:9092`], volumes: ['.:/certs'] }
   const folder = folderWith(t, {
     'compose.yml': { services: { k: kafka(environment, more) } },
     'store.pem': key + cert,
   })
-  await up(t, '--config-file', folder)
+  const { lines } = await up(t, '--config-file', folder)
+  assert.equal(lines[1], `listener PLAINTEXT (PLAINTEXT) is at 127.0.0.1:${first + 2}`)
   for (const port of [first, first + 1]) {
     const admin = await adminOf(t, { brokers: [`127.0.0.1:${port}`], ssl: { ca: cert } })
     assert.equal((await admin.describeCluster()).brokers[0].port, port)

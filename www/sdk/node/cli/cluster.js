@@ -121,7 +121,9 @@ async function listen(cluster) {
     listeners,
     users: security.users ?? plan?.users,
     tls: security.tls ?? plan?.tls,
-    ...{ [FROM_COMMAND]: { services: plan?.brokers, usersAreFromFiles: !security.users } },
+    ...{
+      [FROM_COMMAND]: { services: plan?.brokers, usersAreFromFiles: !security.users, tlsIsFromFiles: !security.tls },
+    },
   })
   const { protocols = {} } = addresses
   const open = Object.keys(protocols).filter((name) => !protocols[name].startsWith('SASL'))
