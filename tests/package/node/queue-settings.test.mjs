@@ -57,7 +57,7 @@ test('each protocol warns on the console of what it ignores, and a reset does no
   const warned = () => warn.mock.calls.map((call) => String(call.arguments[0]).split("'")[1])
   const cluster = await open(t, ONE_BROKER)
   const policies = [{ name: 'ha', pattern: '', definition: { 'ha-mode': 'all' } }]
-  const definitions = { ...TEAM, policies, parameters: [{ name: 'a shovel', component: 'shovel' }] }
+  const definitions = { ...TEAM, policies, parameters: [{ name: 'an upstream', component: 'federation-upstream' }] }
   const urls = await cluster.listen({ amqpPort: 0, stompPort: 0, openwirePort: 0, definitions })
   await cluster.reset()
   await openQueues(cluster, { cacheBytes: 1 << 20 })
@@ -93,7 +93,7 @@ test('each protocol warns on the console of what it ignores, and a reset does no
   const expected = [
     ...[
       'ha-mode',
-      'a shovel',
+      'an upstream',
       'cacheBytes',
       'x-typo',
       'no-local',

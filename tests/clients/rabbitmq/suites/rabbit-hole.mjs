@@ -16,7 +16,7 @@ const FOLDER = fromRoot('target/suites/rabbit-hole-3.5.0')
 const DIFFERENCES = [
   [
     'tabmq has no federation',
-    11,
+    9,
     /federation|\/api\/parameters.* (creates the parameter|returns the list of parameters)/,
   ],
   ['tabmq has no operator policies', 6, /operator-policies/],
@@ -85,7 +85,7 @@ async function prepare(url) {
 }
 
 /**
- * Whether each test has passed, by its name.
+ * Whether each test has passed, by its name. Three tests skip themselves, and are left out.
  * @param {string} broker @param {{ amqpUrl?: string, managementUrl?: string }} urls @returns {Promise<Map<string, boolean>>}
  */
 async function outcomes(broker, { amqpUrl = '', managementUrl = '' }) {
@@ -102,7 +102,7 @@ async function outcomes(broker, { amqpUrl = '', managementUrl = '' }) {
   /** @type {{ LeafNodeType: string, ContainerHierarchyTexts: string[], LeafNodeText: string, State: string }[]} */
   const specs = JSON.parse(await readFile(report, 'utf8'))[0].SpecReports
   const found = new Map()
-  for (const spec of specs.filter(({ LeafNodeType }) => LeafNodeType === 'It')) {
+  for (const spec of specs.filter(({ LeafNodeType, State }) => LeafNodeType === 'It' && State !== 'skipped')) {
     let name = [...spec.ContainerHierarchyTexts, spec.LeafNodeText].join(' ')
     while (found.has(name)) name += ' (again)'
     found.set(name, spec.State === 'passed')
