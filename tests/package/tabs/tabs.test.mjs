@@ -136,6 +136,12 @@ test(
     assert.match(killed.error, /TabmqOptionError id .*no broker 9/)
     assert.deepEqual(killed.servers, ['broker-1:9092', 'broker-2:9092', 'broker-3:9092'])
     assert.ok(killed.quota)
+    const topicsAfterReset = await second.evaluate(async () => {
+      const { cluster } = (await import('/pages/tabs.js')).here()
+      await cluster.reset()
+      return cluster.kafka().admin().listTopics()
+    })
+    assert.ok(!topicsAfterReset.includes('orders'))
   },
 )
 

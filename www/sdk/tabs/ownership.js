@@ -310,6 +310,7 @@ export class Ownership {
       attach: (url) => cluster.attach(url),
       detach: () => cluster.detach(),
       destroy: () => this.destroy(),
+      resetUsers: () => cluster.resetUsers(),
       folderUsage: async () => (await this.folder?.estimate()) ?? null,
       holdQueues: (tab, mode) => router.hold(tab, mode),
     }
