@@ -8,14 +8,19 @@ import { promisify } from 'node:util'
 import { freePorts } from './ports.mjs'
 import { fromRoot } from './root.mjs'
 
-/** The first run downloads RabbitMQ. The caller must call `close`. @param {number[]} [ports] of AMQP and the management API */
-export async function startRabbitMq(ports) {
-  const [port, managementPort = port + 1] = ports ?? [await freePorts(4)]
+/**
+ * The first run downloads RabbitMQ. The caller must call `close`.
+ * @param {number[]} [ports] of AMQP and the management API @param {{ stomp?: boolean }} [plugins]
+ */
+export async function startRabbitMq(ports, { stomp = false } = {}) {
+  const [port, managementPort = port + 1] = ports ?? [await freePorts(stomp ? 6 : 4)]
+  const [stompPort, stompWsPort] = [managementPort + 3, managementPort + 4]
+  const env = { ...process.env, ...(stomp && { STOMP_PORT: `${stompPort}`, WEB_STOMP_PORT: `${stompWsPort}` }) }
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-rabbitmq-'))
   const [script, args] = [fromRoot('scripts/rabbitmq.sh'), [folder, `${port}`, `${managementPort}`]]
   /** @type {() => Promise<void>} */ let kill
   async function start() {
-    const child = spawn(script, args, { detached: true })
+    const child = spawn(script, args, { detached: true, env })
     const closed = once(child, 'close')
     const end = () => process.kill(-Number(child.pid), 'SIGKILL')
     process.once('exit', end)
@@ -35,6 +40,7 @@ export async function startRabbitMq(ports) {
   return {
     amqpUrl: `amqp://guest:guest@127.0.0.1:${port}`,
     managementUrl: `http://127.0.0.1:${managementPort}`,
+    ...(stomp && { stompUrl: `stomp://127.0.0.1:${stompPort}`, stompWsUrl: `ws://127.0.0.1:${stompWsPort}/ws` }),
     /** Kills it, and starts it with its data. */
     async crash() {
       // RabbitMQ saves the list of its quorum queues on a timer, and tells nobody.
