@@ -1,8 +1,9 @@
-//! Two connections of one protocol of JMS to real queues, with any frames, bytes, waits, commits and blocks. The server does not
+//! Two connections of STOMP or OpenWire to real queues, with any frames, bytes, waits, commits and blocks. The server does not
 //! spin, and when the connections have ended no message is held, and no consumer and no temporary destination is left.
 
+use bytes::Bytes;
 use tabmq::jms::{Broker, Connection, Context, Wire};
-use tabmq::queues::{ConnectionId, Options, Output, Queues};
+use tabmq::queues::{ConnectionId, Options, Output, QueueSpec, Queues};
 use tabmq::time::{Duration, Instant};
 
 use super::script::Script;
@@ -18,9 +19,60 @@ pub const BLOCK: u8 = 6;
 pub const HANDSHAKE: u8 = 7;
 pub const SECOND: u8 = 8;
 
+/// The server's side of a connection.
+pub trait Socket {
+    type Wire;
+    fn open(now: Instant, id: ConnectionId, wire: Self::Wire) -> Self;
+    /// True if such a queue may be left when all connections have ended.
+    fn may_leave(queue: &QueueSpec) -> bool;
+    fn call(&mut self, call: Call, context: &mut Context);
+    fn due_at(&self) -> Option<Instant>;
+    /// The bytes to send, and whether it has closed.
+    fn flush(&mut self) -> (Vec<u8>, bool);
+}
+
+pub enum Call {
+    Receive(Bytes),
+    Output(Output),
+    SetBlocked(bool),
+    Tick,
+    End,
+}
+
+impl Socket for Connection {
+    type Wire = Box<dyn Wire>;
+
+    fn open(now: Instant, id: ConnectionId, wire: Self::Wire) -> Self {
+        Self::new(now, id, id.0.to_string(), wire)
+    }
+
+    fn may_leave(queue: &QueueSpec) -> bool {
+        queue.durable
+    }
+
+    fn call(&mut self, call: Call, context: &mut Context) {
+        match call {
+            Call::Receive(bytes) => self.receive(&bytes, context),
+            Call::Output(output) => self.output(output, context),
+            Call::SetBlocked(is_blocked) => self.set_blocked(is_blocked, context),
+            Call::Tick => self.tick(context),
+            Call::End => self.end(context),
+        }
+    }
+
+    fn due_at(&self) -> Option<Instant> {
+        self.deadline()
+    }
+
+    fn flush(&mut self) -> (Vec<u8>, bool) {
+        self.take_read();
+        (self.take_bytes(), self.is_closed())
+    }
+}
+
 /// What differs between the protocols.
-pub struct Protocol {
-    pub wire: fn() -> Box<dyn Wire>,
+pub struct Protocol<S: Socket = Connection> {
+    pub wire: fn() -> S::Wire,
     pub handshake: fn(client: usize) -> Vec<u8>,
     /// Makes a frame of any bytes.
     pub frame: fn(&[u8]) -> Vec<u8>,
@@ -28,17 +80,17 @@ pub struct Protocol {
     pub count: fn(&[u8]) -> usize,
 }
 
-struct Server {
+struct Server<S> {
     now: Instant,
     queues: Queues,
     broker: Broker,
     /// Each with its id.
-    connections: [(ConnectionId, Connection); 2],
+    connections: [(ConnectionId, S); 2],
     next_offset: i64,
 }
 
 /// Runs the steps, and returns the number of messages that the clients got.
-pub fn deliveries(data: &[u8], protocol: &Protocol) -> usize {
+pub fn deliveries<S: Socket>(data: &[u8], protocol: &Protocol<S>) -> usize {
     let now = Instant(1_000_000);
     let mut queues = Queues::new(now, Options { seed: 1, cache_bytes: 1 << 30 });
     queues.loaded(now).expect("an empty journal loads");
@@ -52,7 +104,7 @@ pub fn deliveries(data: &[u8], protocol: &Protocol) -> usize {
     (0..2).for_each(|client| server.replace(client, protocol));
     let queues = &server.queues;
     assert!(
-        queues.queues("/").all(|queue| queue.unacked == 0 && queue.spec.durable),
+        queues.queues("/").all(|queue| queue.unacked == 0 && S::may_leave(queue.spec)),
         "nothing is held or temporary"
     );
     assert!(!queues.exchanges("/").any(|exchange| exchange.name.starts_with("temp-topic://")));
@@ -65,12 +117,12 @@ pub fn step(client: u8, frame: &[u8]) -> Vec<u8> {
     [&[FRAME | client, u8::try_from(frame.len()).expect("a seed's frame is short")], frame].concat()
 }
 
-fn connection(now: Instant, id: u64, protocol: &Protocol) -> (ConnectionId, Connection) {
-    (ConnectionId(id), Connection::new(now, ConnectionId(id), id.to_string(), (protocol.wire)()))
+fn connection<S: Socket>(now: Instant, id: u64, protocol: &Protocol<S>) -> (ConnectionId, S) {
+    (ConnectionId(id), S::open(now, ConnectionId(id), (protocol.wire)()))
 }
 
-impl Server {
-    fn step(&mut self, script: &mut Script, protocol: &Protocol) {
+impl<S: Socket> Server<S> {
+    fn step(&mut self, script: &mut Script, protocol: &Protocol<S>) {
         let step = script.byte();
         let client = usize::from(step & SECOND != 0);
         let bytes = match step & 7 {
@@ -78,24 +130,21 @@ impl Server {
             END => return self.replace(client, protocol),
             COMMIT => return self.commit(),
             WAIT => return self.wait(u64::from(script.byte()).pow(2)),
-            BLOCK => {
-                return self
-                    .with(client, |connection, context| connection.set_blocked(step & 16 != 0, context));
-            }
+            BLOCK => return self.call(client, Call::SetBlocked(step & 16 != 0)),
             HANDSHAKE => (protocol.handshake)(client),
             _ => (protocol.frame)(script.bytes()),
         };
-        self.with(client, |connection, context| connection.receive(&bytes.into(), context));
+        self.call(client, Call::Receive(bytes.into()));
     }
 
-    fn with(&mut self, client: usize, call: impl FnOnce(&mut Connection, &mut Context)) {
+    fn call(&mut self, client: usize, call: Call) {
         let Self { now, queues, broker, connections, .. } = self;
-        call(&mut connections[client].1, &mut Context { now: *now, broker, queues });
+        connections[client].1.call(call, &mut Context { now: *now, broker, queues });
     }
 
     /// Closes a client's socket, and opens another.
-    fn replace(&mut self, client: usize, protocol: &Protocol) {
-        self.with(client, Connection::end);
+    fn replace(&mut self, client: usize, protocol: &Protocol<S>) {
+        self.call(client, Call::End);
         let id = self.connections[client].0;
         self.queues.disconnect(id);
         self.connections[client] = connection(self.now, id.0 + 2, protocol);
@@ -113,15 +162,16 @@ impl Server {
         self.now = self.now + Duration::from_millis(ms);
         self.queues.tick(self.now);
         for client in 0..2 {
-            self.with(client, |connection, context| {
-                connection.tick(context);
-                assert!(connection.deadline().is_none_or(|at| at > context.now), "a tick does what is due");
-            });
+            self.call(client, Call::Tick);
+            assert!(
+                self.connections[client].1.due_at().is_none_or(|at| at > self.now),
+                "a tick does what is due"
+            );
         }
     }
 
     /// Passes the outputs on, and counts the messages that the clients get.
-    fn flush(&mut self, protocol: &Protocol) -> usize {
+    fn flush(&mut self, protocol: &Protocol<S>) -> usize {
         loop {
             self.broker.serve(&mut self.queues);
             let Some(output) = self.queues.pop_output() else { break };
@@ -134,15 +184,14 @@ impl Server {
                 | Output::Confirm { session, .. } => session.connection,
             };
             if let Some(client) = self.connections.iter().position(|(own, _)| *own == id) {
-                self.with(client, |connection, context| connection.output(output, context));
+                self.call(client, Call::Output(output));
             }
         }
         let mut count = 0;
         for client in 0..2 {
-            let connection = &mut self.connections[client].1;
-            count += (protocol.count)(&connection.take_bytes());
-            connection.take_read();
-            if connection.is_closed() {
+            let (bytes, is_closed) = self.connections[client].1.flush();
+            count += (protocol.count)(&bytes);
+            if is_closed {
                 self.replace(client, protocol);
             }
         }

@@ -67,6 +67,11 @@ testMore("the code for ActiveMQ's clients sends and reads", { timeout: 120_000 }
   await until('the message is printed', () => printed.includes('a lamp'))
 })
 
+testMore("the code for RabbitMQ's dialect of STOMP sends and reads", { timeout: 120_000 }, async (t) => {
+  const { printed } = await run(t, samplesOf('docs/STOMP.md').at(-1))
+  await until('the message is printed', () => printed.includes('hello'))
+})
+
 test('the code of the snapshot restores a cluster', { timeout: 120_000 }, async (t) => {
   const before = `
     import { createCluster } from 'tabmq'

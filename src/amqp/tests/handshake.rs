@@ -110,6 +110,17 @@ fn heartbeats_keep_a_connection_and_silence_ends_it() {
 }
 
 #[test]
+fn a_client_in_the_process_gets_the_heartbeats_that_it_insists_on_and_may_be_silent() {
+    let mut rig = Rig::new();
+    let client = rig.accept();
+    rig.connections[client].set_in_process();
+    rig.talk(client, &opening(8192, 2));
+    rig.pass(600_000);
+    assert!(!rig.connections[client].is_closed());
+    assert_eq!(rig.read(client), ["heartbeat"]);
+}
+
+#[test]
 fn a_secret_can_be_updated() {
     let method = Method::ConnectionUpdateSecret { new_secret: text("new"), reason: text("why") };
     assert_eq!(Rig::with_queue().talk(0, &on(0, method)), ["0 connection.update_secret_ok"]);

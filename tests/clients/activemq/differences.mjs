@@ -16,6 +16,12 @@ const DIFFERENCES = [
     tabmq: 'you are aborting',
   },
   {
+    name: 'a destination option sets the prefetch',
+    reason: 'ActiveMQ leaves the options to its JMS client, so over STOMP they have no effect.',
+    activemq: /got: a b/,
+    tabmq: 'got: a',
+  },
+  {
     name: 'a group stays with its consumer',
     reason: 'A fault of ActiveMQ: its MESSAGE lacks the properties of a group.',
     activemq: /a1\/- a2\/- a3\/-([^]*)b1\/-/,

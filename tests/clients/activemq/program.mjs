@@ -95,7 +95,7 @@ export const format = (answers) =>
     .join('')
 
 /** @param {string} text @returns {Record<string, string[]>} */
-function parsed(text) {
+export function parsed(text) {
   const parts = text.split(/^## /m).slice(1)
   return Object.fromEntries(parts.map((part) => part.split('\n').slice(0, -1)).map(([name, ...lines]) => [name, lines]))
 }

@@ -65,6 +65,24 @@ test("the command opens ActiveMQ's ports, and closes their clients when it ends"
   assert.match(command.printed.err, /^tabmq: a WebSocket for STOMP was refused: .*--origin.*\n$/)
 })
 
+testMore('--stomp-dialect holds for the command, for --journal and for attach', async (t) => {
+  const flags = ['--stomp-port', '0', '--stomp-ws-port', '0', '--stomp-dialect', 'rabbitmq']
+  /** @param {{ stompUrl?: string, stompWsUrl?: string }} urls */
+  async function check({ stompUrl, stompWsUrl }) {
+    const [tcp, ws] = [await connected(t, stompUrl), await stompjs(t, over(stompWsUrl))]
+    const take = await ws.subscribe('/exchange/amq.topic/room.#')
+    await tcp.call('SEND', { destination: '/topic/room.2' }, 'hello')
+    assert.deepEqual(bodiesOf(await take()), ['hello'])
+    assert.deepEqual(await exchange(ws), EXCHANGED)
+    await ws.client.deactivate()
+  }
+  await check(await urlsOf(tabmq(t, '--port', '0', ...flags)))
+  const [journal] = await (await open(t, ONE_BROKER)).listen()
+  await check(await urlsOf(tabmq(t, '--journal', journal, '--amqp-port', '0', ...flags)))
+  const command = await gateway(t, 'attach', '--port', '0', ...flags)
+  await check(await (await open(t, ONE_BROKER)).attach(command.url()))
+})
+
 testMore('wrong and occupied ports get one sentence, and so does a journal without a password', async (t) => {
   const taken = String(await takenPort(t))
   const journal = ['--journal', `127.0.0.1:${taken}`, '--amqp-port', '0']

@@ -24,6 +24,9 @@ for (const [name, openBrowser] of Object.entries(BROWSERS))
         errors: [],
       })
     })
+    await t.test("it speaks RabbitMQ's dialect", async () => {
+      assert.deepEqual(await run('inRabbitMqsDialect'), { ...EXCHANGED, routed: ['hello'] })
+    })
     await t.test('it reaches a cluster in Node through the WebSocket port', async (t) => {
       const { stompWsUrl } = await (await open(t, ONE_BROKER)).listen({ stompWsPort: 0 })
       assert.deepEqual(await run('throughPort', { url: stompWsUrl }), { ...EXCHANGED, protocol: 'v12.stomp' })
@@ -38,6 +41,13 @@ testMore('two tabs share a topic, and the second goes on with the queues when th
   for (const tab of tabs) await call(tab, 'joinChat')
   for (const [at, tab] of tabs.entries()) await call(tab, 'send', '/topic/chat', `of tab ${at}`)
   for (const tab of tabs) assert.deepEqual(await call(tab, 'heard', 2), ['of tab 0', 'of tab 1'])
+  // Without heartbeats, only the end of its tab ends a connection.
+  const leaving = await browser.open(`${site.url}/pages/blank.html`)
+  await call(leaving, 'joinChat')
+  await call(leaving, 'send', '/queue/jobs', 'a job')
+  assert.deepEqual(await call(leaving, 'hold', '/queue/jobs'), ['a job'])
+  await leaving.close()
+  assert.deepEqual(await call(tabs[1], 'hold', '/queue/jobs'), ['a job'])
   await call(tabs[0], 'send', '/queue/orders', 'a lamp')
   await tabs[0].close()
   assert.deepEqual(await call(tabs[1], 'takeAfterReconnect', '/queue/orders'), ['a lamp'])

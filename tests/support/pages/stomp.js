@@ -50,6 +50,18 @@ export async function afterReload() {
   return { ...kept, afterKill, errors: stomp.seen.errors }
 }
 
+/** With a destination that only RabbitMQ's dialect has. */
+export async function inRabbitMqsDialect() {
+  const cluster = await open(ONE_BROKER)
+  const stomp = await connect(Client, { webSocketFactory: webSocketFactory(cluster, { stompDialect: 'rabbitmq' }) })
+  const take = await stomp.subscribe('/exchange/amq.topic/room.#')
+  await stomp.send('/topic/room.2', 'hello')
+  const result = { ...(await exchange(stomp)), routed: bodiesOf(await take()) }
+  await stomp.client.deactivate()
+  await cluster.close()
+  return result
+}
+
 /** Through a real WebSocket. @param {{ url: string }} options */
 export async function throughPort({ url }) {
   const stomp = await connect(Client, { brokerURL: url })
@@ -68,6 +80,9 @@ export async function joinChat() {
 
 /** @param {string} destination @param {string} body */
 export const send = (destination, body) => own.send(destination, body)
+
+/** Receives a message, and never acknowledges it. @param {string} destination */
+export const hold = async (destination) => bodiesOf(await (await own.subscribe(destination, { ack: 'client' }))())
 
 /** @param {number} count */
 export const heard = async (count) => bodiesOf(await takeChat(count))

@@ -13,6 +13,30 @@ async function reader(connect, destination, headers = {}) {
 }
 
 export default {
+  async 'destination options are not part of the name'({ connect, send, got }) {
+    const client = await connect()
+    await client.call('SUBSCRIBE', { id: 1, destination: '/queue/options.a?consumer.dispatchAsync=false' })
+    await client.call('SUBSCRIBE', { id: 2, destination: '/queue/options.b,/queue/options.c?consumer.priority=1' })
+    await client.call('SUBSCRIBE', { id: 3, destination: '/topic/options.t?consumer.priority=1' })
+    for (const to of [
+      '/queue/options.a',
+      '/queue/options.b?consumer.exclusive=true',
+      '/queue/options.c',
+      '/queue/options.unread,/queue/options.a?consumer.priority=1',
+      '/topic/options.t?consumer.priority=2',
+    ]) {
+      await send(client, to, 'm')
+      await got(client, 1, 'subscription', 'destination')
+    }
+  },
+
+  async 'a destination option sets the prefetch'({ connect, send, got }) {
+    const client = await connect()
+    await send(client, '/queue/options.d', 'a b')
+    await client.call('SUBSCRIBE', { id: 1, destination: '/queue/options.d?consumer.prefetchSize=1', ack: 'client' })
+    await got(client, 1)
+  },
+
   async 'consumers take turns, and a full one is passed over'({ connect, send, got }) {
     const [one, other] = [
       await reader(connect, 'turns', { 'activemq.prefetchSize': 2 }),

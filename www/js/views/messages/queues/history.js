@@ -22,7 +22,7 @@ const DROPS = [...REASONS, 'purged', 'deleted', 'refused', 'cycle']
 
 /** As the recording has it: the client's end of an address, or a name without this tab's suffix. @param {string} name */
 export function shortName(name) {
-  const client = { id: 0, name, named: !name.includes(' -> '), protocol: null }
+  const client = { id: 0, name, named: !name.includes(' -> '), protocol: null, jms: false }
   shortenName(client)
   return client.name
 }

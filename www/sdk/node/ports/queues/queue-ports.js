@@ -60,7 +60,9 @@ export async function openQueuePorts(server, { host, origins = [], services = []
     const stomp = stompDialect === 'rabbitmq' ? 'rabbitmq-stomp' : 'stomp'
     const protocol = name === 'stomp' || name === 'stompWs' ? stomp : name
     const connect = (/** @type {string} */ client) => security.announceUsers(server.connect(client, protocol))
-    return name === 'stompWs' ? new StompWsPort(connect, origins, security) : new ClientPort(connect, security)
+    return name === 'stompWs'
+      ? new StompWsPort(connect, origins, security, stompDialect)
+      : new ClientPort(connect, security)
   }
 
   /** Resolves with the port's URL. @param {PortName} name @param {number} number @param {Service} service @param {Security} security */
