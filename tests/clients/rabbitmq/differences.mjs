@@ -16,6 +16,12 @@ const DIFFERENCES = [
     ].join('\n'),
   },
   {
+    name: 'a new binding gets the recent history',
+    reason: 'RabbitMQ gives an exchange the history backwards, and only a queue in order.',
+    rabbitmq: /"d" exchange=x routingKey=d(.*\n.*\n.*)"b" exchange=x routingKey=b/,
+    tabmq: '"b" exchange=x routingKey=b$1"d" exchange=x routingKey=d',
+  },
+  {
     name: 'another protocol gets the header of this one',
     reason: 'RabbitMQ names AMQP 1.0, which tabmq does not speak.',
     rabbitmq: /^"AMQP.*/gm,

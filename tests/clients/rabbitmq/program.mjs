@@ -3,11 +3,13 @@ import { readFile } from 'node:fs/promises'
 import connection from './cases/connection.mjs'
 import deadLetters from './cases/dead-letters.mjs'
 import delayed from './cases/delayed.mjs'
+import exchangeTypes from './cases/exchange-types.mjs'
 import management from './cases/management.mjs'
 import queueTypes from './cases/queue-types.mjs'
 import queues from './cases/queues.mjs'
 import routing from './cases/routing.mjs'
 import settings from './cases/settings.mjs'
+import shovels from './cases/shovels.mjs'
 import { Connection } from './probe.mjs'
 
 /** RabbitMQ's answers, so that `make test-more` needs no RabbitMQ. `UPDATE=1 make compare` writes them. */
@@ -22,6 +24,8 @@ export const CASES = {
   ...management,
   ...delayed,
   ...settings,
+  ...exchangeTypes,
+  ...shovels,
 }
 
 /**

@@ -135,5 +135,5 @@ export function whyUnroutable({ exchanges, bindings }, exchange) {
   const own = bindings.filter(({ source }) => source === exchange)
   if (alternate || own.some((one) => one.destination_type === 'exchange')) return 'onward'
   if (!own.length || type === 'fanout') return 'unbound'
-  return type === 'headers' ? 'headers' : 'key'
+  return type === 'headers' || type === 'x-jms-topic' ? 'headers' : 'key'
 }
