@@ -4,6 +4,7 @@
 //! bytes, and a definition at most 256 KiB. `sync` tells when a change is committed.
 
 use super::checks::{check_length, check_size, detach, exchange_named, no_vhost, refuse};
+use crate::access::Access;
 use crate::store::record;
 use crate::vhost::Vhost;
 use crate::{
@@ -82,6 +83,8 @@ impl Queues {
     pub fn put_permission(&mut self, vhost: &str, user: &str, permission: Permission) -> Result<bool, Error> {
         self.vhost_mut(vhost)?;
         self.users.get(user).ok_or_else(|| missing("user", user))?;
+        let rights = [Access::Configure, Access::Write, Access::Read];
+        rights.into_iter().try_for_each(|access| check_pattern(permission.pattern(access)))?;
         self.define(record::PERMISSION, &[vhost, user], record::permission(&permission))?;
         self.forget_permits();
         Ok(self.vhost_mut(vhost)?.permissions.insert(user.into(), permission).is_none())
@@ -120,6 +123,7 @@ impl Queues {
         if policies.len() >= POLICIES_MAX && !policies.contains_key(name) {
             return refuse(format!("vhost '{vhost}' has {POLICIES_MAX} policies, which is the limit"));
         }
+        check_pattern(policy.pattern())?;
         policy.definition = detach(&policy.definition)?;
         self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
         self.audit_policy(vhost, name, &policy);
@@ -201,6 +205,14 @@ impl Queues {
     fn forget_permits(&mut self) {
         self.sessions.values_mut().for_each(|session| session.permitted = None);
     }
+}
+
+/// regex-lite reads PCRE's recursion as a flag. It is refused here and not when compiling, so that a stored pattern still loads.
+fn check_pattern(text: &str) -> Result<(), Error> {
+    if text.contains("(?R)") {
+        return refuse(format!("invalid regular expression '{text}': recursion is not supported"));
+    }
+    Ok(())
 }
 
 fn missing(what: &str, name: &str) -> Error {

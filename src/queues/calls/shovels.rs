@@ -49,6 +49,14 @@ impl Queues {
         Ok(())
     }
 
+    /// The virtual host and the name of each queue through which a shovel reads an exchange. They belong in no export.
+    pub fn shovel_queues(&self) -> impl Iterator<Item = (&Name, &Name)> {
+        self.shovels.all.values().filter_map(|shovel| {
+            let key = [shovel.vhost.clone(), SHOVEL.into(), shovel.name.clone()];
+            Some((&shovel.spec.from.uri().vhost, self.parameters.get(&key)?.queue.as_ref()?))
+        })
+    }
+
     /// For a server that shuts down: the shovels publish no more, and acknowledge what is still confirmed.
     pub fn pause_shovels(&mut self) {
         self.shovels.are_paused = true;

@@ -20,7 +20,7 @@
 //!                1 an exchange), short key,
 //!                table arguments, sorted
 //!  8 position    u64 queue id, i32 partition           i64 next offset in the topic of `x-kafka-topic`, u128 id of that topic
-//!                                                      (not in version 1). `www/sdk/files/positions.js` reads and writes it too
+//!                                                      (not in version 1). `src/files/positions.rs` reads and writes it too
 //!  9 format      nothing                               nothing; it says that the first vhost and user were made
 //! 10 parameter   short vhost, short component,         short author (empty: none), short queue of a shovel's source exchange
 //!                short name. A global one has an       (empty: none), table with the value under the empty name

@@ -7,6 +7,7 @@ mod jms;
 mod jms_bad_input;
 mod journal;
 mod paging_out;
+mod shovels;
 mod sockets;
 mod stomp_peer;
 mod streams;

@@ -145,17 +145,3 @@ fn a_selector_that_is_no_compiled_one_is_refused() {
         assert!(error.text.starts_with("cannot parse selector"), "{error}");
     }
 }
-
-#[test]
-fn a_policy_at_the_step_limit_does_not_apply_and_warns() {
-    let mut h = Harness::new();
-    let policy = Policy::new(r"^(?!(a|a)*\1b)", "queues", 0, table(&[("max-length", int(1))])).unwrap();
-    h.put_policy("/", "costly", policy).unwrap();
-    for (name, applies) in [("aaa", true), (&"a".repeat(40), false)] {
-        h.declare(name, &[]);
-        assert_eq!(
-            (h.queue("/", name).unwrap().policy.is_some(), h.warnings().is_empty()),
-            (applies, applies)
-        );
-    }
-}

@@ -11,6 +11,7 @@ mod harness;
 mod journal;
 mod loading_gives_the_durable_state;
 mod memory;
+mod patterns;
 mod routing;
 mod settings;
 mod shovels;

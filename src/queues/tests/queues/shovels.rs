@@ -128,6 +128,7 @@ fn a_source_exchange_has_a_durable_queue_for_as_long_as_the_shovel_reads_it() {
     assert_eq!(h.bodies("c"), "1");
     shovel(&mut h, "s", &from("other", "c"));
     h.flush();
+    assert_eq!(h.shovel_queues().filter(|(vhost, name)| h.queue(vhost, name).is_some()).count(), 1);
     assert!(!h.put(message("amq.topic", "a.b", "2")));
     h.delete_parameter("/", "shovel", "s").unwrap();
     h.flush();
