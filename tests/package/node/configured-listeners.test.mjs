@@ -156,6 +156,11 @@ test('users and tls apply to the listeners whose protocol has them, or else to a
     [configOf('', 'A://:1,B://localhost:2'), { host: '0.0.0.0' }, 'A 1, B@127.0.0.1 2'],
     [inside, { users }, 'PLAINTEXT/SASL_PLAINTEXT 1>localhost:1, SASL_PLAINTEXT/SASL_PLAINTEXT 2'],
     [{}, { users, command: fromFiles }, 'PLAINTEXT 1>localhost:1, SASL_PLAINTEXT/SASL_PLAINTEXT 2'],
+    [
+      {},
+      { users, host: '0.0.0.0', command: { services: [service(mixed, '1:1 2:2')] } },
+      'SASL_PLAINTEXT/SASL_PLAINTEXT 2, PLAINTEXT@127.0.0.1 1',
+    ],
   ])
   const { warnings } = configuredListeners(inside, { host: '127.0.0.1', ids: [1], users })
   assert.match(String(warnings), /^listener PLAINTEXT is SASL_PLAINTEXT here, because users and tls apply to the first/)

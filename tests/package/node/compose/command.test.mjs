@@ -165,6 +165,26 @@ testMore('a file with only RabbitMQ opens no Kafka port, and a port in use is na
   await client(t, url)
 })
 
+testMore("a file's Kafka starts beside the container of its RabbitMQ", async (t) => {
+  const taken = await takenPort(t)
+  const mq = { image: 'rabbitmq', ports: [`${taken}:5672`] }
+  const folder = folderWith(t, { 'compose.yml': { services: { k: kafka({}, { ports: ['9092'] }), mq } } })
+  const { lines } = await up(t, '--config-file', folder)
+  assert.deepEqual(lines.slice(1), [
+    'started k as broker 1',
+    `skipped mq: port ${taken} is in use, so its container may still run`,
+  ])
+})
+
+testMore('with --user and --host, the queue ports of a file with a SASL listener ask for that login', async (t) => {
+  const k = kafka({ KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092' }, { ports: ['9092'] })
+  const folder = folderWith(t, { 'compose.yml': { services: { k, mq: { image: 'rabbitmq', ports: ['5672'] } } } })
+  const { printed } = await up(t, '--config-file', folder, '--user', 'app:secret', '--host', '0.0.0.0')
+  const [, address] = /amqp:\/\/(\S+)/.exec(printed.out)
+  await client(t, `amqp://app:secret@${address}`)
+  await assert.rejects(client(t, `amqp://${address}`), /ACCESS.REFUSED/)
+})
+
 testMore('each port that is published for a listener opens, with the certificate of the file', async (t) => {
   const [{ cert, key }, first] = await Promise.all([certificate(t), freePorts(3)])
   const environment = {

@@ -17,7 +17,7 @@ import {
 } from './arguments.js'
 import { FOR_BROKERS, HELP, OPTIONS } from './cluster-flags.js'
 import { readPlan } from './config-files.js'
-import { hasPorts, queueServicesOf } from './queue-services.js'
+import { hasPorts, queueServicesOf, withoutRunningServices } from './queue-services.js'
 import { readDefinitions, refuseOpenGuest, startQueues } from './queues.js'
 import { configFlagsOf, contentsOf, listenersOf, securityOf, warnOfFewBrokers, warnOfKeptSettings } from './settings.js'
 import { listenerLines, serviceLines } from './summary.js'
@@ -55,7 +55,13 @@ if (needless) refuse(`--${needless}: can't be used with --journal, which starts 
 const configFlags = configFlagsOf(values)
 const security = securityOf(values)
 const listeners = listenersOf(values)
-const plan = readPlan(values, configFlags)
+const wholePlan = readPlan(values, configFlags)
+const binding = { freePorts: port !== undefined && number(port) === 0, host }
+/** @param {import('../config/plan.js').Plan | undefined} plan @param {import('../ports/queues/queue-ports.js').PortName[]} kinds */
+const describes = (plan, ...kinds) =>
+  plan?.queueServices.some(({ ports }) => ports.some((some) => hasPorts(some, kinds)))
+const queuePorts = queuePortsOf(values, 'npx tabmq', describes(wholePlan, 'stomp', 'stompWs'))
+const plan = await withoutRunningServices(wholePlan, queuePorts, binding)
 const controlPort =
   'control-port' in values ? portOf(String(values['control-port']), 'control-port', 'npx tabmq') : null
 
@@ -67,18 +73,11 @@ const definitions = [
   ...described.flatMap((service) => service.definitions.map((file) => ({ flag: '--config-file', ...file }))),
   ...(values.definitions === undefined ? [] : [readDefinitions(values.definitions)]),
 ]
-const isDescribed = (/** @type {import('../ports/queues/queue-ports.js').PortName[]} */ ...kinds) =>
-  described.some(({ ports }) => ports.some((some) => hasPorts(some, kinds)))
-const queuePorts = queuePortsOf(values, 'npx tabmq', isDescribed('stomp', 'stompWs'))
-if ((values.definitions !== undefined || journal !== undefined) && !isDescribed('amqp'))
+if ((values.definitions !== undefined || journal !== undefined) && !describes(plan, 'amqp'))
   queuePorts.amqpPort ??= AMQP_PORT
-if (values.origin && queuePorts.stompWsPort === undefined && !isDescribed('stompWs'))
+if (values.origin && queuePorts.stompWsPort === undefined && !describes(plan, 'stompWs'))
   console.warn('tabmq: --origin has no effect without --stomp-ws-port')
-const { own, services } = queueServicesOf(
-  plan,
-  { ...queuePorts, ...security },
-  port !== undefined && number(port) === 0,
-)
+const { own, services } = queueServicesOf(plan, { ...queuePorts, ...security }, binding)
 
 /** Closes the queue server's connections with a reason, and commits their acks. @type {(() => Promise<unknown>) | undefined} */
 let closeQueues

@@ -1,5 +1,9 @@
 // The ports of the queue server: those of a compose file's services, with the flags on top.
+import { createServer } from 'node:net'
 import { printable } from './arguments.js'
+import { bind } from '../ports/bind.js'
+import { isLoopback } from '../ports/hosts.js'
+import { MANAGEMENT_HOST } from '../ports/queues/management-port.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
 /** @typedef {import('../ports/queues/queue-ports.js').Service} Ports */
@@ -9,10 +13,10 @@ import { PORT_NAMES } from '../ports/queues/queue-ports.js'
  * A flag for a port moves the first such port of the file, or else adds it to the first service that could have it.
  * @param {import('../config/plan.js').Plan | undefined} plan
  * @param {Ports} flags
- * @param {boolean} freePorts with `--port 0`
+ * @param {{ freePorts: boolean, host: string }} options freePorts: with `--port 0`
  * @returns {{ own: Ports, services: NamedPorts[] }} own: the ports that belong to no service
  */
-export function queueServicesOf(plan, flags, freePorts) {
+export function queueServicesOf(plan, flags, { freePorts, host }) {
   const { users, tls, stompDialect, ...numbers } = flags
   /** @type {Ports} */ const own = { users, tls, stompDialect }
   /** @type {NamedPorts[]} */
@@ -33,14 +37,50 @@ export function queueServicesOf(plan, flags, freePorts) {
       taken.add(port)
     }
   }
-  // If a Kafka listener of the file needs users or a certificate, the flag is meant for that one.
+  // If a Kafka listener of the file needs users or a certificate, the flag is meant for that one. But other
+  // machines never get around `--user`.
   const protocols = String(plan?.brokers.map((broker) => broker.protocols))
   const given = {
-    ...(users && !protocols.includes('SASL') && { users }),
+    ...(users && !(protocols.includes('SASL') && isLoopback(host)) && { users }),
     ...(tls && !protocols.includes('SSL') && { tls }),
     ...(stompDialect && { stompDialect }),
   }
   return { own, services: services.map((service) => ({ ...service, ...given })) }
+}
+
+/**
+ * Skips the services that have a port in use, so that tabmq can replace a file's Kafka while its other brokers run in
+ * Docker. A file without Kafka asks for nothing else, so there a port in use is an error.
+ * @param {import('../config/plan.js').Plan | undefined} plan @param {Ports} flags
+ * @param {{ freePorts: boolean, host: string }} options
+ */
+export async function withoutRunningServices(plan, flags, { freePorts, host }) {
+  if (!plan || plan.brokers.length === 0 || freePorts) return plan
+  const kinds = PORT_NAMES.filter((kind) => !hasPorts(flags, [kind]))
+  const [queueServices, skipped] = [plan.queueServices.slice(0, 0), [...plan.skipped]]
+  for (const service of plan.queueServices) {
+    const port = await portInUse(service.ports, kinds, host)
+    if (port) skipped.push({ name: service.name, why: `port ${port} is in use, so its container may still run` })
+    else queueServices.push(service)
+  }
+  return { ...plan, queueServices, skipped }
+}
+
+/** @param {Ports[]} ports @param {typeof PORT_NAMES} kinds @param {string} host */
+async function portInUse(ports, kinds, host) {
+  for (const [kind, port] of ports.flatMap((some) =>
+    kinds.map((name) => /** @type {const} */ ([name, some[`${name}Port`]])),
+  )) {
+    if (!port) continue
+    const server = createServer((socket) => socket.destroy())
+    const error = await bind(server, kind === 'management' ? MANAGEMENT_HOST : host, port).then(
+      () => null,
+      (error) => error,
+    )
+    await new Promise((resolve) => server.close(resolve))
+    if (error?.code === 'EADDRINUSE') return port
+  }
+  return undefined
 }
 
 /** True if one of these ports is asked for. @param {Ports} ports */

@@ -74,7 +74,8 @@ export function configuredListeners(config, options) {
     if (isRaised(hasLogin) || isRaised(hasTls))
       warnings.push(`listener ${name} is ${protocol} here, because users and tls apply to the first listener`)
 
-    const wouldBypassLogin = users && !hasLogin(protocol) && !published && !isLoopback(host)
+    const wouldBypassLogin =
+      users && !hasLogin(protocol) && !(published && command?.usersAreFromFiles) && !isLoopback(host)
     const isPrivate = !isFirst && (wouldBypassLogin || (!published && isLoopback(configured.host ?? '')))
     if (isPrivate && wouldBypassLogin) warnings.push(`listener ${name} has no login, so it listens only on 127.0.0.1`)
     const ownHost = isPrivate && !isLoopback(host) ? '127.0.0.1' : host
