@@ -1,5 +1,7 @@
 //! `GET /api/definitions`: all that was declared, in a form that `import.rs` and RabbitMQ read.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value as Json, json};
 use tabmq_queues::{Destination, QueueView};
 
@@ -14,15 +16,16 @@ pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     call.administrator()?;
     let all = &*call.queues;
     let (mut exchanges, mut queues, mut bindings) = (Vec::new(), Vec::new(), Vec::new());
+    // A shovel that reads an exchange makes its queue itself.
+    let of_shovels = BTreeSet::from_iter(all.shovel_queues());
     for vhost in call.vhosts(vhost).map_err(|_| bad_request("vhost_not_found"))? {
         let declared = all.exchanges(&vhost).filter(|it| !it.name.is_empty() && !it.name.starts_with("amq."));
         exchanges.extend(declared.map(|exchange| topology::exchange_definition(&vhost, &exchange)));
-        let declared = all.queues(&vhost).filter(|queue| queue.is_declared && queue.owner.is_none());
+        let lasts = |queue: &QueueView| queue.owner.is_none() && !of_shovels.contains(&(&vhost, queue.name));
+        let declared = all.queues(&vhost).filter(|queue| queue.is_declared && lasts(queue));
         queues.extend(declared.map(|queue| topology::queue_definition(&vhost, &queue)));
         let lasting = all.bindings(&vhost).filter(|(_, binding)| match &binding.destination {
-            Destination::Queue(name) => {
-                all.queue(&vhost, name).is_some_and(|it: QueueView| it.owner.is_none())
-            }
+            Destination::Queue(name) => all.queue(&vhost, name).is_some_and(|it| lasts(&it)),
             Destination::Exchange(_) => true,
         });
         bindings.extend(lasting.map(|(source, it)| bindings::binding_definition(&vhost, source, it)));

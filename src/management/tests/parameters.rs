@@ -44,6 +44,15 @@ fn a_shovel_is_declared_reported_and_deleted() {
 }
 
 #[test]
+fn the_queue_of_a_shovel_that_reads_an_exchange_is_not_exported() {
+    Server::new().check(
+        r#"PUT parameters/shovel/%2F/s {"value":{"src-uri":"amqp://","src-exchange":"amq.fanout","dest-uri":"amqp://","dest-exchange":"amq.topic"}} => 201
+        GET exchanges/%2F/amq.fanout/bindings/source?columns=destination_type => 200 [{"destination_type":"queue"}]
+        GET definitions?columns=queues,bindings,parameters.name => 200 {"queues":[],"bindings":[],"parameters":[{"name":"s"}]}"#,
+    );
+}
+
+#[test]
 fn global_parameters_and_the_cluster_name_are_kept() {
     let mut server = Server::new();
     server.check(

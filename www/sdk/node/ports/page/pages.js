@@ -12,7 +12,7 @@ import { packageFolder } from './site.js'
  * @typedef {import('node:worker_threads').MessagePort} NodePort
  */
 
-const WEBSOCKET_OPEN = 1
+const WEBSOCKET_OPEN = /** @type {const} */ (1)
 
 /** @param {PageSocket} socket @param {Admit} admit */
 export function servePage(socket, admit) {
