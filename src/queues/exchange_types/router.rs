@@ -1,7 +1,7 @@
 //! How each of the plugins' exchange types checks its arguments and bindings, and routes.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use tabmq_base::rng::Rng;
@@ -33,14 +33,25 @@ pub(crate) enum Hashed {
 pub(crate) enum Router {
     ConsistentHash(Hashed, Slots),
     ModulusHash(Slots),
-    /// The generator is in a cell because routing only reads the virtual host.
-    Random {
-        is_local: bool,
-        rng: RefCell<Rng>,
-        slots: Slots,
-    },
+    Random { is_local: bool, rng: SharedRng, slots: Slots },
     RecentHistory(History),
     JmsTopic(BTreeMap<Binding, TopicSelector>),
+}
+
+/// A generator that draws through a shared reference, since routing only reads the virtual host. A cell would not be `Sync`.
+#[derive(Debug, Default)]
+pub(crate) struct SharedRng(AtomicU64);
+
+impl SharedRng {
+    fn below(&self, bound: u64) -> u64 {
+        Rng::new(self.0.fetch_add(1, Ordering::Relaxed)).below(bound)
+    }
+}
+
+impl Clone for SharedRng {
+    fn clone(&self) -> Self {
+        Self(self.0.load(Ordering::Relaxed).into())
+    }
 }
 
 fn refuse<T>(text: impl Into<String>) -> Result<T, Error> {
@@ -50,7 +61,7 @@ fn refuse<T>(text: impl Into<String>) -> Result<T, Error> {
 impl Router {
     /// `None` if this is no type of a plugin.
     pub fn new(kind: &str, arguments: &Table) -> Result<Option<Self>, Error> {
-        let random = |is_local| Self::Random { is_local, rng: Rng::new(0).into(), slots: Slots::default() };
+        let random = |is_local| Self::Random { is_local, rng: SharedRng::default(), slots: Slots::default() };
         Ok(Some(match kind {
             "x-consistent-hash" => Self::ConsistentHash(Hashed::of(arguments)?, Slots::weighted()),
             "x-modulus-hash" => Self::ModulusHash(Slots::default()),
@@ -65,7 +76,7 @@ impl Router {
     /// Draws from `source` only for a random exchange.
     pub fn seed(&mut self, source: &mut Rng) {
         if let Self::Random { rng, .. } = self {
-            *rng.get_mut() = Rng::new(source.next_u64());
+            *rng = SharedRng(source.next_u64().into());
         }
     }
 
@@ -150,7 +161,7 @@ impl Router {
                 slots.pick(|count| erlang::bucket(hashed.key(message), count))
             }
             Self::ModulusHash(slots) => slots.pick(|count| u64::from(erlang::hash_list(keys)) % count),
-            Self::Random { rng, slots, .. } => slots.pick(|count| rng.borrow_mut().below(count)),
+            Self::Random { rng, slots, .. } => slots.pick(|count| rng.below(count)),
             Self::RecentHistory(_) => return bindings.map(|binding| &binding.destination).for_each(found),
             Self::JmsTopic(selectors) => {
                 let matching = selectors.iter().filter(|(_, selector)| selector.matches(message));

@@ -1,7 +1,7 @@
 //! The bindings of an exchange that picks one of them, as a row of numbered buckets.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use crate::{Binding, Destination};
 
@@ -14,7 +14,7 @@ pub(crate) struct Slots {
     bindings: BTreeMap<Binding, u64>,
     last_rank: u64,
     /// Each destination with the end of its buckets. It is built on demand, so that many changes in a row cost one pass.
-    row: OnceCell<Vec<(u64, Destination)>>,
+    row: OnceLock<Vec<(u64, Destination)>>,
 }
 
 /// The number in a binding key.
