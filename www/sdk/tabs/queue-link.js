@@ -13,7 +13,7 @@ export function queueLink(cluster, feed, ownership) {
   // Lent clients count from 1.
   const worker = workerOn(tab, 0)
   return {
-    version: 2,
+    version: 3,
     tab,
     worker,
     closed: cluster.closed,
