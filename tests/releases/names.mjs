@@ -46,7 +46,7 @@ function sourceNames(root) {
     )
   const row = /\bRow(?:::new|::unset)?\(\s*"([a-z0-9.]+)"/g
   const flags = Object.entries({
-    cluster: 'tabmq',
+    'cluster-flags': 'tabmq',
     attach: 'tabmq attach',
     pipe: 'tabmq pipe',
     arguments: 'tabmq attach|pipe',
