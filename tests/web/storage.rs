@@ -173,7 +173,7 @@ fn entry_of(log: LogId, base: i64, chunk: &[u8]) -> Vec<u8> {
 async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
     let log = LogId::METADATA;
     let key = |base: i64| Array::of2(&log.to_string().into(), &JsValue::from_f64(base as f64));
-    for version in 1..=6 {
+    for version in 1..=7 {
         let name = format!("test/format-{version}");
         let old = database(&name, version).await;
         put(&old, "meta", &"name".into(), b"small").await;
@@ -218,7 +218,7 @@ async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
         assert!(execute(&db, read).await == IoResult::Read(chunks), "format {version}");
         db.close();
         let ours = Rexie::builder(&name).build().await.unwrap();
-        assert_eq!(ours.version().unwrap(), 7, "it has our format's number now");
+        assert_eq!(ours.version().unwrap(), 8, "it has our format's number now");
         ours.close();
     }
 }
