@@ -126,7 +126,7 @@ impl Stomp {
     }
 
     fn subscribe(&mut self, frame: &Frame, client: &mut Client, context: &mut Context) -> Result<(), Error> {
-        let frame = &options::with_headers(frame, Destinations::has_prefix);
+        let frame = &options::with_headers(frame, Destinations::has_prefix)?;
         let id = self.subscription_id(frame, "SUBSCRIBE")?;
         if let Some(id) = id.filter(|id| self.by_id.contains_key(*id)) {
             return Err(Error::new(format!(

@@ -1,7 +1,9 @@
 //! Destination options, which follow a name as a URL's query does: `/queue/orders?consumer.prefetchSize=1`.
 
 use bytes::Bytes;
+use tabmq_jms::Error;
 
+use super::message;
 use crate::frame::{Frame, HEADERS_MAX};
 
 /// The options that work on SUBSCRIBE, each with the header that means the same.
@@ -46,14 +48,22 @@ pub(super) fn header_of(option: &str) -> Option<&'static str> {
 }
 
 /// A SUBSCRIBE frame with its destination's options as further headers. A header that it has already takes precedence.
-pub(super) fn with_headers(frame: &Frame, has_prefix: fn(&str) -> bool) -> Frame {
+pub(super) fn with_headers(frame: &Frame, has_prefix: fn(&str) -> bool) -> Result<Frame, Error> {
     let mut frame = frame.clone();
     for (name, value) in options(&frame.text("destination").unwrap_or_default(), has_prefix) {
         if let Some(header) = header_of(name).filter(|header| frame.header(header).is_none()) {
+            if matches!(name, "consumer.prefetchSize" | "consumer.priority")
+                && message::number(header, &value).is_err()
+            {
+                let text = String::from_utf8_lossy(&value);
+                return Err(Error::new(format!(
+                    "The destination option {name} must be a whole number, not '{text}'"
+                )));
+            }
             frame.headers.push((header.into(), value));
         }
     }
-    frame
+    Ok(frame)
 }
 
 /// As Java's `URLDecoder`. A `%` without two hex digits stays, as in the selector `name LIKE 'a%'`.
@@ -89,6 +99,18 @@ mod tests {
             ("?x=1", &[]),
         ] {
             assert_eq!(Vec::from_iter(parts(text, has_prefix)), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_bad_number_is_blamed_on_its_option() {
+        for option in ["consumer.prefetchSize", "consumer.priority"] {
+            let headers = vec![("destination".into(), format!("/queue/a?{option}=abc").into())];
+            let error = with_headers(&Frame { headers, ..Frame::default() }, has_prefix).unwrap_err();
+            assert_eq!(
+                error.text,
+                format!("The destination option {option} must be a whole number, not 'abc'")
+            );
         }
     }
 
