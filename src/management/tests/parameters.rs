@@ -44,6 +44,45 @@ fn a_shovel_is_declared_reported_and_deleted() {
 }
 
 #[test]
+fn a_policymaker_can_not_shovel_from_or_to_a_virtual_host_without_access() {
+    let mut server = Server::new();
+    server.check(
+        r#"PUT vhosts/other => 201
+        PUT users/ann {"password":"p","tags":"policymaker"} => 201
+        PUT permissions/%2F/ann {"configure":".*","write":".*","read":".*"} => 201"#,
+    );
+    server.log_in("ann", "p");
+    let put = |end: &str, uri| {
+        let mut value: serde_json::Value = serde_json::from_str(SHOVEL).unwrap();
+        value[end] = uri;
+        format!("PUT parameters/shovel/%2F/s {}", json!({ "value": value }))
+    };
+    for end in ["src-uri", "dest-uri"] {
+        for uri in [
+            json!("amqp:///other"),
+            json!("amqp:///%6fther?heartbeat=5"),
+            json!("amqp://guest@/other"),
+            json!("amqp://localhost/other"),
+            json!("amqp://guest:guest@localhost/other"),
+            json!(["amqp://", "amqp:///other"]),
+        ] {
+            server.check(&format!(r#"{} => 400 may not connect to vhost "other""#, put(end, uri)));
+        }
+        // A login is checked when the shovel starts.
+        for uri in ["amqp://ann:p@localhost/other", "amqp://guest:@/other", "amqp://:@/other"] {
+            server.check(&format!("{} => 201", put(end, json!(uri))));
+            assert!(server.queues.shovels("/").all(|it| it.reason.unwrap().contains("refused")), "{uri}");
+            server.check("DELETE parameters/shovel/%2F/s => 204");
+        }
+    }
+    server.check(&format!(
+        r#"PUT parameters/shovel/other/s {{"value":{SHOVEL}}} => 401
+        POST definitions/%2F {{"parameters":[]}} => 401"#
+    ));
+    assert_eq!(server.queues.queues("other").count(), 0);
+}
+
+#[test]
 fn the_queue_of_a_shovel_that_reads_an_exchange_is_not_exported() {
     Server::new().check(
         r#"PUT parameters/shovel/%2F/s {"value":{"src-uri":"amqp://","src-exchange":"amq.fanout","dest-uri":"amqp://","dest-exchange":"amq.topic"}} => 201

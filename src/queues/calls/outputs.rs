@@ -107,6 +107,9 @@ impl Queues {
                 state.meter.counts[Stat::Confirmed] += u64::from(accepted && !state.mode.is_transactional);
                 return Some(Output::Confirm { session, ticket, accepted });
             }
+            if ShovelId::of(session.connection).is_some() {
+                self.confirm_stopped_shovel(ticket, accepted);
+            }
         }
     }
 

@@ -57,7 +57,7 @@ impl Queues {
         Ok(is_new)
     }
 
-    /// Deletes a parameter. A shovel stops, and what it holds goes back to its source queue.
+    /// Deletes a parameter. A shovel stops, and what it has not published goes back to its source queue.
     pub fn delete_parameter(&mut self, vhost: &str, component: &str, name: &str) -> Result<(), Error> {
         let key = key_of(vhost, component, name);
         if !self.parameters.contains_key(&key) {

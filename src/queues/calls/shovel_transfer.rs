@@ -2,9 +2,10 @@
 
 use tabmq_base::time::{Duration, Instant};
 
-use super::checks::{not_found, queue_named};
+use super::checks::{exchange_named, not_found, queue_named};
 use super::dispatch::ROUTED_ON_BYTES;
 use crate::shovel::{AckMode, Hold, Phase, Shovel, ShovelId};
+use crate::traffic::StepKind;
 use crate::{DeliveryId, Error, Message, Outcome, Output, Queues, Value};
 
 /// The most copies that all shovels make at one time of the clock. The rest follows when it has moved, so that a cycle of
@@ -47,6 +48,20 @@ impl Queues {
                 self.terminate_shovel(id, reason);
             }
             Output::Barrier(_) => {}
+        }
+    }
+
+    /// Settles a message that a shovel had published when it stopped.
+    pub(super) fn confirm_stopped_shovel(&mut self, ticket: u64, accepted: bool) {
+        let Some(held) = self.shovels.unconfirmed.remove(&ticket) else { return };
+        if accepted {
+            if let Some(queue) = self.queues.get(&held.queue) {
+                let step = StepKind::Acked { client: None, is_kept: queue.topic().is_some() };
+                self.trace.record(queue, held.message, step);
+            }
+            self.acknowledge(&held);
+        } else {
+            self.requeue(held.queue, held.message, false);
         }
     }
 
@@ -142,14 +157,28 @@ impl Queues {
         let Some((ticket, delivery)) = full.is_none().then(|| transfer.take_next()).flatten() else {
             return Ok(());
         };
-        if mode == AckMode::OnConfirm {
-            transfer.unconfirmed.insert(ticket, delivery);
-            self.publish(session, message, Some(ticket))?;
-        } else {
-            self.publish(session, message, None)?;
+        if let Some(unrouted) =
+            self.publish(session, message, (mode == AckMode::OnConfirm).then_some(ticket))?
+        {
+            self.warn_unrouted(id, &unrouted);
+        }
+        if mode == AckMode::OnPublish {
             self.acknowledge_shovelled(id, ticket);
+        } else if let Some(transfer) = self.shovels.transfer(id) {
+            // Only now, since no confirm follows a publish that has failed.
+            transfer.unconfirmed.insert(ticket, delivery);
         }
         Ok(())
+    }
+
+    fn warn_unrouted(&mut self, id: ShovelId, message: &Message) {
+        let Some(Shovel { vhost, name, spec, .. }) = self.shovels.all.get(&id) else { return };
+        let exchange = exchange_named(&spec.to.uri().vhost, &message.exchange);
+        let key = String::from_utf8_lossy(&message.routing_key);
+        let text = format_args!(
+            "shovel '{name}' in vhost '{vhost}' drops messages, because {exchange} has no route for the key '{key}'."
+        );
+        self.warnings.add("shovels without a route", id.0.to_string(), text);
     }
 
     fn acknowledge_shovelled(&mut self, id: ShovelId, ticket: u64) {

@@ -173,14 +173,21 @@ impl Queues {
 
     fn stop_shovel(&mut self, id: ShovelId, next: Phase) {
         let Some(shovel) = self.shovels.all.get_mut(&id) else { return };
-        (shovel.phase, shovel.since) = (next, self.now);
+        shovel.since = self.now;
+        let phase = std::mem::replace(&mut shovel.phase, next);
+        let is_published =
+            |ticket| matches!(&phase, Phase::Running(it) if it.unconfirmed.contains_key(&ticket));
         self.shovels.activate(id);
         let [from, to] = id.sessions();
         // These returns don't count towards a delivery limit, or a shovel that keeps failing would use it up.
         let held = self.sessions.get(&from).into_iter().flat_map(|session| session.held.iter());
         for delivery in Vec::from_iter(held.map(|held| held.id)) {
-            if let Some(held) = self.take_delivery(from, delivery) {
-                self.requeue(held.queue, held.message, false);
+            match self.take_delivery(from, delivery) {
+                Some(held) if is_published(delivery.0) => {
+                    self.shovels.unconfirmed.insert(delivery.0, held);
+                }
+                Some(held) => self.requeue(held.queue, held.message, false),
+                None => {}
             }
         }
         self.disconnect(from.connection);

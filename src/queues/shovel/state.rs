@@ -11,6 +11,7 @@ use tabmq_base::time::Instant;
 
 use super::spec::ShovelSpec;
 use crate::entry::QueueId;
+use crate::session::Held;
 use crate::{ConnectionId, Delivery, Name, SessionId};
 
 /// The ids of the shovels' connections. No server counts that far, and JavaScript can still tell them apart.
@@ -39,6 +40,8 @@ pub(crate) struct Shovels {
     pub next_id: u64,
     /// Those that are to start or have messages to publish. They take turns.
     pub active: VecDeque<ShovelId>,
+    /// What stopped shovels have published, by ticket. It stays held in its source queue until its confirm comes.
+    pub unconfirmed: BTreeMap<u64, Held>,
     /// The work that they have done since the clock last moved.
     pub work: usize,
     /// True while the server shuts down.

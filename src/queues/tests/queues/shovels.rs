@@ -225,3 +225,77 @@ fn parameters_go_with_their_virtual_host_and_global_ones_stay() {
         h.restart();
     }
 }
+
+#[test]
+fn a_stop_before_the_confirms_makes_no_duplicates_and_a_crash_after_it_loses_nothing() {
+    let stops: [fn(&mut Harness, &str); 3] = [
+        |h, _| h.delete_parameter("/", "shovel", "s").unwrap(),
+        |h, _| h.restart_shovel("/", "s").unwrap(),
+        |h, to| shovel(h, "s", &between("a", to, &[("src-prefetch-count", int(2))])),
+    ];
+    for (stop, to) in stops.into_iter().flat_map(|stop| [(stop, "a"), (stop, "b")]) {
+        for commits_before_crash in [Some(0), Some(1), Some(2), None] {
+            let mut h = Harness::new();
+            h.declare("a", &[]);
+            h.declare("b", &[]);
+            h.send("a", "1 2 3 4 5");
+            h.flush();
+            shovel(&mut h, "s", &between("a", to, &[("src-prefetch-count", int(3))]));
+            h.outputs();
+            assert_eq!(h.queue("/", to).unwrap().counters.published, if to == "a" { 8 } else { 3 });
+            stop(&mut h, to);
+            for _ in 0..commits_before_crash.unwrap_or(3) {
+                h.outputs();
+                h.commit();
+            }
+            if commits_before_crash.is_some() {
+                h.restart();
+            }
+            let _ = h.delete_parameter("/", "shovel", "s");
+            let all = format!("{} {}", h.bodies("a"), h.bodies("b")).replace('*', "");
+            let mut all = Vec::from_iter(all.split_whitespace());
+            all.sort_unstable();
+            if commits_before_crash.is_some() {
+                all.dedup();
+            }
+            assert_eq!((all.join(" "), h.counts("a").1), ("1 2 3 4 5".into(), 0));
+        }
+    }
+}
+
+#[test]
+fn what_a_stream_refuses_after_the_stop_goes_back_to_the_source() {
+    let mut h = Harness::new();
+    h.declare("a", &[]);
+    h.set_topics(vec![("topic".into(), 0)]);
+    h.send("a", "1 2");
+    shovel(&mut h, "s", &between("a", "topic", &[]));
+    h.flush();
+    h.delete_parameter("/", "shovel", "s").unwrap();
+    h.flush();
+    assert_eq!(h.counts("a"), (0, 2));
+    let mut results = vec![Err("refused".into()), Ok(true)];
+    while let Some(request) = h.pop_topic_request() {
+        if let TopicRequest::Append { id, .. } = request {
+            h.topic_done(id, results.pop().unwrap());
+        }
+    }
+    assert_eq!((h.bodies("a"), h.counts("a")), ("2*".into(), (1, 0)));
+}
+
+#[test]
+fn a_shovel_without_a_route_warns_once() {
+    let mut h = Harness::new();
+    for (name, mode) in [("s", "on-confirm"), ("t", "on-publish")] {
+        let to = [("dest-exchange", text("amq.direct")), ("dest-exchange-key", text("typo"))];
+        shovel(&mut h, name, &[&to[..], &[("src-queue", text(name)), ("ack-mode", text(mode))]].concat());
+        for _ in 0..2 {
+            h.flush();
+            h.send(name, "1 2");
+            h.flush();
+            h.restart_shovel("/", name).unwrap();
+        }
+    }
+    let why = "drops messages, because exchange 'amq.direct' in vhost '/' has no route for the key 'typo'.";
+    assert_eq!(h.warnings(), ["s", "t"].map(|name| format!("shovel '{name}' in vhost '/' {why}")));
+}
