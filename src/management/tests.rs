@@ -6,6 +6,7 @@ mod jms;
 mod logins;
 mod messages;
 mod parameters;
+mod patterns;
 mod rates;
 mod topic_permissions;
 

@@ -56,6 +56,8 @@ pub use ids::*;
 pub use message::{Message, Properties};
 pub use output::*;
 pub use parameter::Author;
+#[doc(hidden)]
+pub use pattern::Pattern;
 pub use policy::Policy;
 pub use settings::QueueSettings;
 pub use shovel::ShovelView;

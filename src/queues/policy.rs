@@ -88,6 +88,19 @@ impl Policy {
         self.pattern.matches(name)
     }
 
+    /// Refuses a pattern that would hold the server up while it is matched with these names.
+    #[doc(hidden)]
+    pub fn check_cost<'a>(&self, names: impl Iterator<Item = &'a str>) -> Result<(), Error> {
+        if self.pattern.is_linear() || self.pattern.matches_each(&Vec::from_iter(names)).is_some() {
+            return Ok(());
+        }
+        Err(ErrorKind::PreconditionFailed.because(format!(
+            "the pattern '{:.255}' takes too many steps for the names of the queues and exchanges. Avoid nested \
+             repetitions such as (a+)+",
+            self.pattern()
+        )))
+    }
+
     /// True if the pattern has reached the step limit since the last call.
     pub(crate) fn take_given_up(&self) -> bool {
         self.pattern.take_given_up()

@@ -55,6 +55,7 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
     let load = |queues: &mut Queues| {
         let mut import = Import {
             queues,
+            definitions: Fields(&definitions),
             session,
             opened: None,
             vhost,
@@ -63,7 +64,7 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
             skipped: SortedSet::new(),
             ignored: Vec::new(),
         };
-        import.all(Fields(&definitions)).map(|()| import.ignored).map_err(|error| bad_request(error.text))
+        import.all().map(|()| import.ignored).map_err(|error| bad_request(error.text))
     };
     load(&mut scratch(call.queues, Fields(&definitions), vhost))?;
     let mut ignored = load(call.queues)?;
@@ -149,6 +150,7 @@ fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
 
 struct Import<'a> {
     queues: &'a mut Queues,
+    definitions: Fields<'a>,
     session: SessionId,
     /// The virtual host in which the session is open.
     opened: Option<Name>,
@@ -163,7 +165,8 @@ struct Import<'a> {
 }
 
 impl Import<'_> {
-    fn all(&mut self, definitions: Fields) -> Result<(), Error> {
+    fn all(&mut self) -> Result<(), Error> {
+        let definitions = self.definitions;
         let (skipped, loaded) = LISTS.split_at(if self.vhost.is_some() { GLOBAL_LISTS } else { 0 });
         for (name, _) in skipped {
             if !list(definitions, name)?.is_empty() {
@@ -243,8 +246,17 @@ impl Import<'_> {
 
     fn policy(&mut self, fields: Fields) -> Result<(), Error> {
         let vhost = self.open(fields)?;
-        match accounts::policy_of(fields) {
-            Ok(policy) => self.queues.store_policy(&vhost, fields.name("name")?, policy).map(drop),
+        let stored = accounts::policy_of(fields).and_then(|policy| {
+            // The file's own queues and exchanges are loaded later.
+            let items = ["exchanges", "queues"].map(|name| list(self.definitions, name).unwrap_or(&[]));
+            let own = items.into_iter().flatten();
+            let own = own.filter(|item| self.vhost.or(item["vhost"].as_str()).unwrap_or("/") == &*vhost);
+            policy.check_cost(own.filter_map(|item| item["name"].as_str()))?;
+            self.queues.store_policy(&vhost, fields.name("name")?, policy)
+        });
+        match stored {
+            Ok(_) => Ok(()),
+            Err(error) if error.text.contains("takes too many steps") => self.skip(error.text),
             // A plugin may know the key, and PCRE the pattern.
             Err(error) if error.text.contains("not a recognised policy setting") || lacks_pattern(fields) => {
                 self.skip(one_line(&error))

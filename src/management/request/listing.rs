@@ -3,9 +3,9 @@
 
 use std::cmp::Ordering;
 
-use regex_lite::RegexBuilder;
 use serde_json::{Value as Json, json};
 use tabmq_base::sorted::sort_short;
+use tabmq_queues::Pattern;
 
 use crate::request::response::{Reply, Response, bad_request};
 use crate::request::url::Url;
@@ -14,8 +14,6 @@ const PAGE_SIZE: usize = 100;
 const PAGE_SIZE_MAX: usize = 500;
 /// The most columns of a query, and the most levels of each.
 const COLUMNS_MAX: usize = 100;
-/// The most bytes of a compiled `name`.
-const REGEX_BYTES_MAX: usize = 1 << 20;
 
 /// The response for one thing, or for a list in its default order.
 pub fn respond(found: Json, url: &Url) -> Reply {
@@ -55,10 +53,9 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
     };
     let total = items.len();
     if let Some(name) = url.get("name") {
-        let pattern = if url.is_true("use_regex") { name.to_owned() } else { regex_lite::escape(name) };
-        let regex = RegexBuilder::new(&pattern).case_insensitive(true).size_limit(REGEX_BYTES_MAX).build();
-        // As in RabbitMQ, an expression that is being typed matches nothing.
-        items.retain(|item| regex.as_ref().is_ok_and(|it| it.is_match(item["name"].as_str().unwrap_or(""))));
+        let names = Vec::from_iter(items.iter().map(|item| item["name"].as_str().unwrap_or("")));
+        let mut found = search(&names, name, url.is_true("use_regex"))?.into_iter();
+        items.retain(|_| found.next() == Some(true));
     }
     let (filtered, skipped) = (items.len(), (page as usize - 1).saturating_mul(size));
     if skipped > filtered {
@@ -75,6 +72,19 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
         "page_count": filtered.div_ceil(size),
         "items": selected(items.into(), columns),
     }))
+}
+
+/// Whether each name has this text or expression, in any case.
+fn search(names: &[&str], wanted: &str, is_regex: bool) -> Reply<Vec<bool>> {
+    if !is_regex {
+        let wanted = wanted.to_ascii_lowercase();
+        return Ok(names.iter().map(|name| name.to_ascii_lowercase().contains(&wanted)).collect());
+    }
+    // As in RabbitMQ, an expression that is being typed matches nothing.
+    let Ok(pattern) = Pattern::new(&format!("(?i){wanted}")) else { return Ok(vec![false; names.len()]) };
+    pattern.matches_each(names).filter(|_| !pattern.take_given_up()).ok_or_else(|| {
+        bad_request("the expression in 'name' takes too many steps. Avoid nested repetitions such as (a+)+")
+    })
 }
 
 /// Only these columns of each item; all of them if none is named.

@@ -8,7 +8,6 @@ use crate::audit::Place;
 use crate::entry::QueueId;
 use crate::exchange_types::Router;
 use crate::jms::SELECTOR;
-use crate::pattern::STEPS_MAX;
 use crate::settings::{Overflow, QueueType, Resource, chosen_text};
 use crate::stream_filter::{FILTER, MATCH_UNFILTERED};
 use crate::vhost::Exchange;
@@ -140,9 +139,8 @@ impl Queues {
         let policies = self.vhosts.get(vhost).into_iter().flat_map(|vhost| &vhost.policies);
         for (name, _) in policies.filter(|(_, policy)| policy.take_given_up()) {
             let owner = Resource { what: "policy", name, vhost };
-            let text = format_args!(
-                "{owner} does not apply to names for which its pattern takes more than {STEPS_MAX} steps."
-            );
+            let text =
+                format_args!("{owner} does not apply to names for which its pattern takes too many steps.");
             self.warnings.add("costly patterns", owner.to_string(), text);
         }
     }

@@ -119,11 +119,14 @@ impl Queues {
 
     /// Like `put_policy`, for many policies: the existing queues and exchanges wait for `apply_policies`.
     pub fn store_policy(&mut self, vhost: &str, name: &str, mut policy: Policy) -> Result<bool, Error> {
-        let policies = &self.vhost_mut(vhost)?.policies;
+        let Vhost { policies, queues, exchanges, .. } = &*self.vhost_mut(vhost)?;
         if policies.len() >= POLICIES_MAX && !policies.contains_key(name) {
             return refuse(format!("vhost '{vhost}' has {POLICIES_MAX} policies, which is the limit"));
         }
         check_pattern(policy.pattern())?;
+        if policies.get(name).is_none_or(|old| old.pattern() != policy.pattern()) {
+            policy.check_cost(queues.keys().chain(exchanges.keys()).map(|name| &**name))?;
+        }
         policy.definition = detach(&policy.definition)?;
         self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
         self.audit_policy(vhost, name, &policy);

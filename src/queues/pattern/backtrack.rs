@@ -2,8 +2,8 @@
 
 use super::syntax::{self, Anchor, Class, Node};
 
-/// The most steps of one search.
-pub(crate) const STEPS_MAX: usize = 1_000_000;
+/// The most steps of one search, whatever the sizes of the name and the expression.
+const STEPS_MAX: usize = 250_000;
 /// The most bytes of an expression, and the most parts that it has when its counted repetitions are written out.
 const SIZE_MAX: usize = 20_000;
 const UNSET: usize = usize::MAX;
@@ -47,9 +47,10 @@ pub(super) struct Program {
     /// Three for each group: its start, its end, and the start of a round that has not ended. Then one for each loop.
     slots: usize,
     size: usize,
+    has_references: bool,
 }
 
-/// A search has taken `STEPS_MAX` steps.
+/// A search has reached its step limit.
 pub(super) struct GaveUp;
 
 impl Program {
@@ -64,17 +65,29 @@ impl Program {
         Ok(program)
     }
 
-    /// True if the expression is found in this name.
-    pub fn search(&self, name: &str) -> Result<bool, GaveUp> {
+    /// True if the expression is found in this name. It adds the steps that it takes to `steps`.
+    pub fn search(&self, name: &str, steps: &mut usize) -> Result<bool, GaveUp> {
         let text = Vec::from_iter(name.chars());
-        let slots = vec![UNSET; self.slots];
-        let mut search = Search { program: self, text: &text, slots, stack: Vec::new(), steps: 0 };
-        for start in 0..=text.len() {
-            if search.run(0, start, None)?.is_some() {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        let places = if self.has_references { 0 } else { self.instructions.len() * (text.len() + 1) };
+        let mut search = Search {
+            program: self,
+            text: &text,
+            slots: vec![UNSET; self.slots],
+            stack: Vec::new(),
+            tried: vec![0; places.div_ceil(64)],
+            depth: 0,
+            steps: 0,
+            limit: self.limit(text.len()),
+        };
+        let found = (0..=text.len()).find_map(|start| search.run(0, start, None).transpose());
+        *steps += search.steps;
+        Ok(found.transpose()?.is_some())
+    }
+
+    /// Enough to run the whole expression at each position, and to scan the rest of the name from there.
+    fn limit(&self, length: usize) -> usize {
+        let each = 4 * length + self.instructions.len() + self.size;
+        (length + 32).saturating_mul(each).min(STEPS_MAX)
     }
 
     /// Returns the instruction's place.
@@ -100,6 +113,7 @@ impl Program {
             }
             Node::Anchor(anchor) => self.instructions.push(Instruction::Anchor(*anchor)),
             &Node::Reference { group, ignores_case } => {
+                self.has_references = true;
                 self.push(Instruction::Reference { group, ignores_case });
             }
             Node::Sequence(nodes) => nodes.iter().try_for_each(|node| self.compile(node))?,
@@ -208,7 +222,12 @@ struct Search<'a> {
     text: &'a [char],
     slots: Vec<usize>,
     stack: Vec<Undo>,
+    /// A bit for each instruction and position. Empty with back references, for which it matters how a place was reached.
+    tried: Vec<u64>,
+    /// The lookarounds and atomic groups that are running.
+    depth: usize,
     steps: usize,
+    limit: usize,
 }
 
 impl Search<'_> {
@@ -218,7 +237,7 @@ impl Search<'_> {
         let base = self.stack.len();
         loop {
             self.steps += 1;
-            if self.steps > STEPS_MAX {
+            if self.steps > self.limit {
                 return Err(GaveUp);
             }
             if matches!(self.program.instructions[next], Instruction::Match)
@@ -244,6 +263,7 @@ impl Search<'_> {
                 text.get(at).filter(|it| has(class, **it)).map(|_| (next, at + 1))
             }
             Instruction::Anchor(anchor) => holds(anchor, text, at).then_some((next, at)),
+            Instruction::Split(..) if self.was_tried(current, at) => None,
             Instruction::Split(first, second) => {
                 self.stack.push(Undo::Branch { next: second, at });
                 Some((first, at))
@@ -269,11 +289,11 @@ impl Search<'_> {
                     is_same.then_some((next, at + earlier.len()))
                 })
             }
-            Instruction::Atomic { to } => self.run(next, at, None)?.map(|end| (to, end)),
+            Instruction::Atomic { to } => self.run_inner(next, at, None)?.map(|end| (to, end)),
             Instruction::Look { to, behind, is_wanted } => {
                 let ((least, most), mut is_found) = (behind.unwrap_or((0, 0)), false);
                 for width in least..=most.min(at) {
-                    is_found = self.run(next, at - width, behind.map(|_| at))?.is_some();
+                    is_found = self.run_inner(next, at - width, behind.map(|_| at))?.is_some();
                     if is_found {
                         break;
                     }
@@ -282,6 +302,22 @@ impl Search<'_> {
             }
             Instruction::Match => None,
         })
+    }
+
+    fn run_inner(&mut self, next: usize, at: usize, end: Option<usize>) -> Result<Option<usize>, GaveUp> {
+        self.depth += 1;
+        let found = self.run(next, at, end);
+        self.depth -= 1;
+        found
+    }
+
+    /// Notes a visit, and returns true for a repeated one, which can find nothing new. That does not hold in an inner run,
+    /// whose success does not end the search.
+    fn was_tried(&mut self, instruction: usize, at: usize) -> bool {
+        let place = instruction * (self.text.len() + 1) + at;
+        let Some(word) = self.tried.get_mut(place / 64).filter(|_| self.depth == 0) else { return false };
+        let bit = 1 << (place % 64);
+        std::mem::replace(word, *word | bit) & bit != 0
     }
 
     fn save(&mut self, slot: usize, position: usize) {

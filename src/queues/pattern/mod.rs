@@ -8,11 +8,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use regex_lite::{Regex, RegexBuilder};
 
-pub(crate) use backtrack::STEPS_MAX;
 use backtrack::{GaveUp, Program};
 
 /// The most bytes of a compiled expression.
 const COMPILED_BYTES_MAX: usize = 1 << 20;
+/// The most steps for a list of names, in addition to `LIST_STEPS_PER_BYTE`, which usual expressions stay below.
+const LIST_STEPS: usize = 5_000_000;
+const LIST_STEPS_PER_BYTE: usize = 32;
 
 /// An expression that is searched in a name.
 #[derive(Debug, Clone)]
@@ -58,13 +60,28 @@ impl Pattern {
 
     /// True if the expression is found in this name.
     pub fn matches(&self, name: &str) -> bool {
+        self.search(name, &mut 0)
+    }
+
+    /// `matches` for each name. `None` if they take too many steps together, which does not depend on their order.
+    pub fn matches_each(&self, names: &[&str]) -> Option<Vec<bool>> {
+        let bytes: usize = names.iter().map(|name| name.len()).sum();
+        let (limit, mut steps) = (bytes.saturating_mul(LIST_STEPS_PER_BYTE).saturating_add(LIST_STEPS), 0);
+        names.iter().map(|name| Some(self.search(name, &mut steps)).filter(|_| steps <= limit)).collect()
+    }
+
+    pub(crate) fn is_linear(&self) -> bool {
+        matches!(self.matcher, Matcher::Linear { .. })
+    }
+
+    fn search(&self, name: &str, steps: &mut usize) -> bool {
         match &self.matcher {
             Matcher::Linear { literal, parts } => {
                 name.contains(literal.as_str())
                     && parts.iter().all(|(part, is_wanted)| part.is_match(name) == *is_wanted)
             }
             Matcher::Backtracking { program, has_given_up } => {
-                program.search(name).unwrap_or_else(|GaveUp| {
+                program.search(name, steps).unwrap_or_else(|GaveUp| {
                     has_given_up.store(true, Ordering::Relaxed);
                     false
                 })
@@ -195,10 +212,32 @@ mod tests {
     #[test]
     fn usual_patterns_stay_below_the_step_limit_with_the_longest_name() {
         let name = "q".repeat(251) + ".dlq";
-        for (text, gives_up) in [(r".*(?<!\.dlq)$", false), ("^((?!dlq).)*$", false), ("(q|q)*(?<!q)x", true)]
-        {
+        for (text, gives_up) in [
+            (r".*(?<!\.dlq)$", false),
+            ("^((?!dlq).)*$", false),
+            ("(q|q)*(?<!q)x", false),
+            ("(?!.*dlq)x", false),
+            (r"\w++x", false),
+            (r"(\w+)\.\1", false),
+            (r"(q|q)*\1x", true),
+        ] {
             let pattern = Pattern::new(text).unwrap();
             assert_eq!((pattern.matches(&name), pattern.take_given_up()), (false, gives_up), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_steps_depend_on_the_length_of_the_name() {
+        let (short, long) = ("q".repeat(40) + ".dlq", "q".repeat(251) + ".dlq");
+        for (text, name, most) in [
+            (r"^(\w+\.?)+\1!", &short, 20_000),
+            (r"^(\w+\.?)+\1!", &long, 251_000),
+            (r".*(?<!\.dlq)$", &long, LIST_STEPS_PER_BYTE * long.len()),
+            (r"^(\w+\.?)+(?<!q)$", &long, LIST_STEPS_PER_BYTE * long.len()),
+        ] {
+            let mut steps = 0;
+            assert!(!Pattern::new(text).unwrap().search(name, &mut steps));
+            assert!(steps <= most, "{text} takes {steps} steps");
         }
     }
 
@@ -218,7 +257,7 @@ mod tests {
     proptest! {
         #[test]
         fn backtracking_finds_what_the_linear_matcher_finds(text in expression(), name in "[abAB1-]{0,5}") {
-            if let Ok(is_found) = Program::new(&text).unwrap().search(&name) {
+            if let Ok(is_found) = Program::new(&text).unwrap().search(&name, &mut 0) {
                 prop_assert_eq!(is_found, Regex::new(&text).unwrap().is_match(&name));
             }
         }
@@ -226,7 +265,7 @@ mod tests {
         #[test]
         fn no_text_panics(text in r"[\\()\[\]{}?*+|^$<>=!:,#'PQEkgx01aé-]{0,12}") {
             if let Ok(program) = Program::new(&text) {
-                let _ = program.search("a1é");
+                let _ = program.search("a1é", &mut 0);
             }
         }
     }
