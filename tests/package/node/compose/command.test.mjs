@@ -1,6 +1,8 @@
 // `npx tabmq --config-file compose.yml`, with real clients.
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { get } from 'node:https'
 import { join } from 'node:path'
 import { connectKafka } from '../../../../dist/sdk/node.js'
 import { certificate } from '../../../support/certificates.mjs'
@@ -83,7 +85,7 @@ KAFKA_SASL_JAAS_CONFIG='PlainLoginModule required user_alice="hunter2";'`,
     `started rabbit at amqp://${at(amqp)}, stomp://${at(stomp)}, http://${at(http)}`,
     `started jms at stomp://${at(activemqStomp)}, tcp://${at(jms)}`,
     'topics from the file: users, orders',
-    'skipped init: its topics are created without running it',
+    'skipped init: the setup commands are applied without running them',
     'skipped db: not a broker',
     'skipped port 1883 of rabbit: MQTT is not supported',
   ])
@@ -134,11 +136,18 @@ testMore('flags override the file, and a data folder keeps its brokers and its i
   assert.match(first.printed.out, /^started mq at amqp:/m)
   first.child.kill()
   await first.closed
+  const refused = tabmq(t, ...common, '--brokers', '2')
+  assert.deepEqual(await refused.closed, [2, null])
+  assert.match(refused.printed.err, /--brokers: the data folder .*data has 1\./)
 
-  const { brokers, printed } = await up(t, ...common)
+  const { brokers, printed } = await up(t, ...common, '--topic', 'a:12:compact')
   const admin = await adminOf(t, { brokers })
   assert.deepEqual([brokers.length, (await admin.describeCluster()).clusterId], [1, 'flag'])
   assert.equal((await admin.fetchTopicMetadata({ topics: ['a'] })).topics[0].partitions.length, 4)
+  await until('the topic is reported', () =>
+    /topic a as it is, with partitions=4, cleanup.policy=delete\n/.test(printed.err),
+  )
+  assert.match(printed.err, /lowered to 1, the number of brokers in the data folder/)
   await until('both are reported', () =>
     /keeps its number of brokers, 1. The file has 2[^]*keeps its id flag/.test(printed.err),
   )
@@ -204,6 +213,101 @@ testMore('each port that is published for a listener opens, with the certificate
     assert.equal((await admin.describeCluster()).brokers[0].port, port)
   }
 })
+
+testMore("RabbitMQ's default user replaces guest on a new server, and --user replaces the default user", async (t) => {
+  const environment = { RABBITMQ_DEFAULT_USER: 'app', RABBITMQ_DEFAULT_PASS: 'secret' }
+  const mq = { image: 'rabbitmq', ports: ['5672', '15672', '61613'], environment }
+  const shovel = {
+    'src-uri': 'amqp://app:secret@mq:5672',
+    'src-queue': 'jobs',
+    'dest-uri': 'amqp://',
+    'dest-queue': 'b',
+  }
+  const script = `rabbitmqadmin declare queue name=jobs; rabbitmqadmin declare binding source=missing destination=jobs
+    rabbitmqctl set_parameter shovel s '${JSON.stringify(shovel)}'`
+  const init = { image: 'rabbitmq', command: ['sh', '-c', script] }
+  const folder = folderWith(t, {
+    'compose.yml': { services: { mq, init, jms: { image: 'rmohr/activemq', ports: ['61613'] } } },
+  })
+  async function start(...flags) {
+    const command = await up(t, '--config-file', folder, '--control-port', '0', ...flags)
+    const [api, control] = ['management API', 'control port'].map(
+      (name) => new RegExp(`${name} is at (.*)`).exec(command.printed.out)[1],
+    )
+    const call = (login, url, options = {}) =>
+      fetch(url, { headers: { authorization: `Basic ${btoa(login)}` }, ...options })
+    const names = async (login, list) =>
+      (await (await call(login, `${api}/api/${list}`)).json()).map(({ name }) => name)
+    return { ...command, api, control, call, names }
+  }
+
+  const first = await start('--data-dir', join(folder, 'data'))
+  assert.ok(first.lines.includes('skipped init: the setup commands are applied only in part'), first.printed.out)
+  await until('the binding is named', () =>
+    /ignored the command rabbitmqadmin declare binding of init: .*missing/.test(first.printed.err),
+  )
+  assert.deepEqual(
+    [await first.names('app:secret', 'users'), await first.names('app:secret', 'shovels')],
+    [['app'], ['s']],
+  )
+  assert.equal((await first.call('', `${first.control}/reset`, { method: 'POST' })).status, 200)
+  assert.deepEqual(await first.names('app:secret', 'users'), ['app'])
+  assert.ok((await first.names('app:secret', 'queues')).includes('jobs'))
+  const { services } = await (await fetch(`${first.control}/ready`)).json()
+  assert.deepEqual(
+    services.map(({ name, stompUrl }) => [name, first.printed.out.match(`started ${name} at .*${stompUrl}`) !== null]),
+    [
+      ['mq', true],
+      ['jms', true],
+    ],
+  )
+  await first.call('app:secret', `${first.api}/api/users/guest`, { method: 'PUT', body: '{"password":"x","tags":""}' })
+  first.child.kill()
+  await first.closed
+
+  const [again, flagged] = await Promise.all([start('--data-dir', join(folder, 'data')), start('--user', 'me:pw')])
+  assert.deepEqual(await again.names('app:secret', 'users'), ['app', 'guest'])
+  assert.equal((await flagged.call('app:secret', `${flagged.api}/api/whoami`)).status, 401)
+  assert.deepEqual([await flagged.names('me:pw', 'users'), await flagged.names('me:pw', 'shovels')], [[], ['s']])
+})
+
+testMore('the URLs have a host that the certificate names', async (t) => {
+  const { cert, certFile, keyFile } = await certificate(t, 'DNS:localhost')
+  const ports = ['--control-port', '0', '--amqp-port', '0', '--management-port', '0']
+  const listeners = ['--listener', 'PLAINTEXT:0', '--listener', 'SSL:0']
+  const { printed, brokers } = await up(t, ...ports, ...listeners, '--tls-cert', certFile, '--tls-key', keyFile)
+  const [response] = await once(
+    get(`${/control port is at (.*)/.exec(printed.out)[1]}/ready`, { ca: cert }),
+    'response',
+  )
+  const ready = JSON.parse(String(Buffer.concat(await response.toArray())))
+  assert.match(`${ready.amqpUrl} ${ready.managementUrl}`, /^amqps:\/\/localhost:\d+ https:\/\/localhost:\d+$/)
+  assert.deepEqual(ready.listeners[0], { name: 'PLAINTEXT', protocol: 'PLAINTEXT', bootstrapServers: brokers[0] })
+  assert.equal(ready.listeners[1].protocol, 'SSL')
+  assert.match(printed.out, /Try it with kcat[^]*^Some ports need TLS:/m)
+})
+
+testMore(
+  '--user without a SASL listener, a port that is published twice and a long list get short warnings',
+  async (t) => {
+    const port = await freePorts(1)
+    const unknown = Object.fromEntries(Array.from({ length: 500 }, (_, at) => [`KAFKA_UNKNOWN_${at}`, 'v']))
+    const services = {
+      k: kafka(unknown, { ports: [`${port}:9092`] }),
+      mq: { image: 'rabbitmq', ports: [`${port}:5672`] },
+    }
+    const [open, twice] = await Promise.all([
+      up(t, '--listener', 'PLAINTEXT:0', '--user', 'app:secret'),
+      up(t, '--config-file', folderWith(t, { 'compose.yml': { services } })),
+    ])
+    await until('the open port is named', () => open.printed.err.includes('no login in spite of --user'))
+    assert.doesNotMatch(open.printed.out, /need/)
+    await until('the clash is named', () =>
+      twice.printed.err.includes(`mq gets a free port, because ${port} is given twice`),
+    )
+    assert.match(twice.printed.err, /^tabmq: ignored these unknown configs: .{1,2000}…$/m)
+  },
+)
 
 testMore('--listener opens several listeners', async (t) => {
   const flags = ['--listener', 'PLAINTEXT:0', '--listener', 'app=sasl_plaintext:0@localhost', '--user', 'app:secret']

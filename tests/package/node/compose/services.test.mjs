@@ -147,6 +147,7 @@ test('topics come from variables, and from commands that are only read', (t) => 
     [
       { command: ['sh', '-c', `case x in\n make) ${CREATE} --topic a;;\nesac; if true; then ${CREATE} --topic b; fi`] },
       ['b:-1:-1'],
+      /^ignored these commands of init: kafka-topics --create$/,
     ],
     [{ command: ['sh', '-c', 'f() { f; f; f; f; }; f'] }, []],
   ])) {

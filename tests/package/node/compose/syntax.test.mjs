@@ -159,7 +159,44 @@ test('a file without an end, or without a broker, is refused', (t) => {
     ['services:\n  a:\n    command: &c [*c]', /contains itself/],
     [`x-a: &a x\n${laughs.join('\n')}\nservices: { a: { command: *j } }`, /alias count|too large/],
     ['services:\n  db: { image: postgres }', /none of its services is a Kafka, RabbitMQ or ActiveMQ broker \(db\)/],
+    [
+      'services:\n  a: { image: *hunter2 }',
+      /yml: line 2 has an alias without an anchor. Quote a value that begins with \*$/,
+    ],
+    ['services:\n  a: &a { <<: *a }', /merges itself/],
     ['services:\n  a: [hunter2', /line 2 is not YAML$/],
   ]))
     assert.throws(() => planned(t, { 'compose.yml': text }), message)
+})
+
+test('a mistake is named without its value', (t) => {
+  const [K, MQ] = ['apache/kafka', 'rabbitmq\n    ports: [5672]'].map(
+    (image) => `services:\n  s:\n    image: ${image}\n    `,
+  )
+  const SASL = 'KAFKA_LISTENERS: "SASL_PLAINTEXT://:9092"'
+  for (const [text, warning, given] of /** @type {[string, RegExp, object?][]} */ ([
+    [`${K}environment:\n      A=hunter2\n      B=b`, /^in s, ignored environment, which can't be a text$/],
+    [`${K}environment: ["KAFKA_A:hunter2", "KAFKA_B: hunter2=x"]`, /variable KAFKA_A…, .*\n.*variable KAFKA_B…, .*$/],
+    [`${K}enviroment: { A: hunter2 }\n    restart: always\n    x-a: b`, /^in s, ignored the key enviroment, [^\n]*$/],
+    [`${K}extends: []\n    profiles: {}`, /^.*extends, which can't be a list\n.*profiles, which can't be a mapping$/],
+    [`${K}environment:\n      A: !hunter2`, /^ignored the YAML tag in line 5/],
+    [`${K}environment:\n      A: &hunter2`, /^line 5 has an anchor without a value/],
+    [`${K}env_file: dir`, /env_file .*dir of s is not a file/],
+    [`${K}environment: { ${SASL}, KAFKA_OPTS: -Djava.security.auth.login.config=/j }`, /JAAS file \/j of s/],
+    [
+      `${K}environment: { ${SASL}, KAFKA_SASL_JAAS_CONFIG: 'M user_${'u'.repeat(300)}=hunter2' }`,
+      /user u{40}: a name must/,
+    ],
+    [`${K}ports: ["1:9092"]\n  t: { image: apache/kafka, ports: ["1:9092"] }`, /^s and t both publish port 1,/],
+    [K, /^no service is in the profile nope$/, { profiles: ['nope'] }],
+    [`${MQ}volumes: [./dir:/etc/rabbitmq/definitions.json]`, /^s mounts .*dir, which is not a file$/],
+    [
+      `${MQ}environment: { RABBITMQ_DEFAULT_USER: a, RABBITMQ_DEFAULT_PASS_FILE: /run/secrets/p }\n    secrets: [p]\nsecrets: { p: { file: gone } }`,
+      /gone, which is missing\nignored RABBITMQ_DEFAULT_PASS_FILE of s.*\n.*the password is guest$/,
+    ],
+  ])) {
+    const warnings = planned(t, { 'compose.yml': text, 'dir/a': '' }, given).warnings.join('\n')
+    assert.match(warnings, warning)
+    assert.doesNotMatch(warnings, /hunter2/)
+  }
 })

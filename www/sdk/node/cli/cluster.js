@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
 import { JOURNAL_TOPIC, NAMES_IN_FILES, isOfStorage, placeAt } from '../../base/index.js'
-import { FROM_COMMAND } from '../ports/kafka/index.js'
+import { FROM_COMMAND, hasLogin, hasTls } from '../ports/kafka/index.js'
 import {
   endWhenAsked,
   flagOf,
@@ -18,8 +18,18 @@ import {
 import { FOR_BROKERS, HELP, OPTIONS } from './cluster-flags.js'
 import { readPlan } from './config-files.js'
 import { hasPorts, queueServicesOf, withoutRunningServices } from './queue-services.js'
-import { readDefinitions, refuseOpenGuest, startQueues } from './queues.js'
-import { configFlagsOf, contentsOf, listenersOf, securityOf, warnOfFewBrokers, warnOfKeptSettings } from './settings.js'
+import { deleteGuest, hasJournal, omitsGuest, readDefinitions, refuseOpenGuest, startQueues } from './queues.js'
+import {
+  configFlagsOf,
+  contentsOf,
+  listenersOf,
+  securityOf,
+  topicsOf,
+  warnOfFewBrokers,
+  warnOfKeptSettings,
+  warnOfKeptTopics,
+} from './settings.js'
+import { kcatHint, securityHint } from './hints.js'
 import { listenerLines, serviceLines } from './summary.js'
 import { configNamed } from '../config/config-names.js'
 import { openControlPort } from './control/port.js'
@@ -77,7 +87,11 @@ if ((values.definitions !== undefined || journal !== undefined) && !describes(pl
   queuePorts.amqpPort ??= AMQP_PORT
 if (values.origin && queuePorts.stompWsPort === undefined && !describes(plan, 'stompWs'))
   console.warn('tabmq: --origin has no effect without --stomp-ws-port')
-const { own, services } = queueServicesOf(plan, { ...queuePorts, ...security }, binding)
+const { own, services } = queueServicesOf(
+  plan,
+  { ...queuePorts, ...security },
+  { ...binding, movesKafka: port !== undefined || listeners !== undefined },
+)
 
 /** Closes the queue server's connections with a reason, and commits their acks. @type {(() => Promise<unknown>) | undefined} */
 let closeQueues
@@ -85,6 +99,14 @@ endWhenAsked(() => closeQueues?.())
 try {
   await (journal === undefined ? runCluster() : runOnJournal(journal))
 } catch (error) {
+  const [, stored] = /^brokers: cluster '.*' has (\d+)/.exec(error.message) ?? []
+  if (stored)
+    refuse(
+      `--brokers: the data folder ${values['data-dir']} has ${stored}. Leave the flag out, or use another folder`,
+      2,
+    )
+  if (error.name === 'TabmqOptionError' && error.message.startsWith('users') && !security.users)
+    refuse(`--config-file: ${printable(error.message)}`, 2)
   if (error.name === 'TabmqOptionError')
     refuse(
       `${error.message.replace(/^\w+/, (/** @type {string} */ name) => FLAGS[name] ?? flagOf(name)).replace(/\.$/, '')}. See npx tabmq --help`,
@@ -147,16 +169,24 @@ async function runCluster() {
   })
   warnOfKeptSettings(cluster, configs, profile)
   warnOfFewBrokers(cluster)
+  const topics = topicsOf(plan?.topics, values.topic)
+  // A topic that can't be described yet must not stop the start.
+  if (values['data-dir']) await warnOfKeptTopics(cluster, topics).catch(() => {})
   const loadedTopics = new Set()
   const loaded =
     snapshot &&
     (await cluster.restore(snapshot, { onProgress: ({ topic }) => loadedTopics.add(topic) }).catch(unlessLoaded))
   const addresses = await listen(cluster)
   const hasQueues = [own, ...services].some((ports) => hasPorts(ports))
+  const isWithoutGuest = omitsGuest(described, definitions)
+  const keepsUsers = isWithoutGuest && (await hasJournal(cluster))
   const queues = hasQueues ? await startQueues(cluster, definitions) : undefined
+  const afterReset = async () => queues && isWithoutGuest && deleteGuest(queues)
+  if (!keepsUsers) await afterReset()
   const { urls, services: opened } = queues
     ? await serveQueues(queues, inspectorLinkOf(cluster))
     : { urls: {}, services: [] }
+  const ofServices = services.map(({ name }, at) => ({ name, urls: opened[at] }))
   cluster.on('event', (event) => {
     // The package itself warns of storage.
     if (event.type === 'workerState' && event.facts.state === 'crashed' && !isOfStorage(event.facts.coded))
@@ -165,10 +195,13 @@ async function runCluster() {
   const controlUrl =
     controlPort === null
       ? null
-      : await openControlPort(controlRoutes(cluster, { addresses: addresses ?? [], urls, snapshot, queues }), {
-          port: controlPort,
-          ...security,
-        }).catch((error) => Promise.reject(Object.assign(error, { option: 'controlPort' })))
+      : await openControlPort(
+          controlRoutes(cluster, { addresses, urls, services: ofServices, snapshot, queues, afterReset }),
+          {
+            port: controlPort,
+            ...security,
+          },
+        ).catch((error) => Promise.reject(Object.assign(error, { option: 'controlPort' })))
   addresses?.forEach((address, at) => console.log(`broker ${at + 1} is at ${address}`))
   for (const line of addresses ? listenerLines(addresses) : []) console.log(line)
   printQueueUrls(urls)
@@ -180,18 +213,18 @@ async function runCluster() {
       `loaded the durable queues and their persistent messages${hasQueues ? '' : ' (to reach them, add --amqp-port 5672)'}`,
     )
   if (ui) console.log(`the page is at ${await cluster.ui()}`)
-  const ofServices = services.map(({ name }, at) => ({ name, urls: opened[at] }))
   for (const line of plan ? serviceLines(plan, ofServices) : []) console.log(line)
-  const isPlain = addresses && Object.values(addresses.protocols ?? {})[0] === 'PLAINTEXT'
-  const kcat = isPlain
-    ? `Try it with kcat, in another terminal:
-    echo hello | kcat -b ${addresses[0]} -P -t greetings
-    kcat -b ${addresses[0]} -C -t greetings -e
-`
-    : ''
+  const kcat = kcatHint(addresses, cluster.settings?.config ?? {}, topics)
+  const forQueues = [own, ...services].filter((ports) => hasPorts(ports))
+  const forKafka = Object.values(addresses?.protocols ?? {}).map((one) => ({ tls: hasTls(one), users: hasLogin(one) }))
+  const open = [...forKafka, ...forQueues]
+  if (security.users && !open.some(({ users }) => users))
+    console.warn('tabmq: clients need no login in spite of --user, because no listener has SASL')
+  if (security.tls && !open.some(({ tls }) => tls))
+    console.warn('tabmq: clients need no TLS in spite of --tls-cert, because no listener has SSL')
   // Their commands log in as guest, without TLS.
-  const forQueues = services.some(({ users, tls }) => users || tls) ? '' : queueHint(urls)
-  console.log(`ready\n\n${hint(forQueues + kcat)}Ctrl-C ends the cluster.`)
+  const toTry = securityHint(forQueues) || isWithoutGuest ? '' : queueHint(urls)
+  console.log(`ready\n\n${toTry}${kcat}${securityHint(open)}Ctrl-C ends the cluster.`)
 }
 
 /** A data folder has the snapshot's topics from its first start. @param {unknown} error */
@@ -226,13 +259,7 @@ async function runOnJournal(journal) {
   console.log(`the journal is the topic __queues at ${journal}
 ready
 
-${hint(queueHint(urls))}Ctrl-C ends the queue server. Its durable queues stay in the journal.`)
-}
-
-/** The commands to try have neither a login nor TLS. @param {string} commands */
-function hint(commands) {
-  const needs = [security.tls && 'TLS', security.users && 'a login'].filter(Boolean)
-  return needs.length > 0 ? `Clients need ${needs.join(' and ')}: see LOGINS.md in the package.\n` : commands
+${securityHint([security]) || queueHint(urls)}Ctrl-C ends the queue server. Its durable queues stay in the journal.`)
 }
 
 /**

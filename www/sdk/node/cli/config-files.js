@@ -6,18 +6,21 @@ import { WASM_NAME } from '../../platform/index.js'
 import { planOf } from '../config/plan.js'
 import { isFile, isFolder, textOf } from '../config/text-files.js'
 import { storedIn } from '../folder/read-folder.js'
+import { isLoopback } from '../ports/hosts.js'
 import { number, printable, refuse } from './arguments.js'
 import { contentsOf } from './settings.js'
 
 /** In the order in which Compose looks for them. */
 const DEFAULT_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
+/** A warning may list thousands of names. */
+const WARNING_LENGTH_MAX = 2000
 
 /** @typedef {import('../config/plan.js').Plan} Plan */
 
 /**
  * Prints the plan's warnings.
  * @param {{ 'config-file'?: string[], 'compose-profile'?: string[], brokers?: string, 'data-dir'?: string, topic?: string[],
- *   user?: string[], 'tls-cert'?: string }} flags
+ *   user?: string[], 'tls-cert'?: string, host?: string }} flags
  * @param {[name: string, value: string | null][]} overrides @returns {Plan | undefined}
  */
 export function readPlan(flags, overrides) {
@@ -32,7 +35,8 @@ export function readPlan(flags, overrides) {
   initSync({ module: readFileSync(new URL(WASM_NAME, import.meta.url)) })
   /** @type {Set<string>} */ const warned = new Set()
   const warn = (/** @type {string} */ sentence) => {
-    if (warned.size < warned.add(sentence).size) console.warn(`tabmq: ${printable(sentence)}`)
+    const short = sentence.length > WARNING_LENGTH_MAX ? `${sentence.slice(0, WARNING_LENGTH_MAX)}…` : sentence
+    if (warned.size < warned.add(short).size) console.warn(`tabmq: ${printable(short)}`)
   }
   for (const path of paths.flatMap(overrideOf))
     if (!paths.some((other) => resolve(other) === resolve(path)))
@@ -42,6 +46,8 @@ export function readPlan(flags, overrides) {
     refusalOf: configRefusal,
     profiles: flags['compose-profile'],
     brokers: stored ?? (number(flags.brokers ?? '') || undefined),
+    isStored: stored !== undefined,
+    isExposed: !isLoopback(flags.host ?? '127.0.0.1'),
     overrides,
     topics: flags.topic?.map((topic) => topic.split(':')[0]),
     hasUsers: flags.user !== undefined,

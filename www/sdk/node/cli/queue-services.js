@@ -2,7 +2,6 @@
 import { createServer } from 'node:net'
 import { printable } from './arguments.js'
 import { bind } from '../ports/bind.js'
-import { isLoopback } from '../ports/hosts.js'
 import { MANAGEMENT_HOST } from '../ports/queues/management-port.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
@@ -13,15 +12,16 @@ import { PORT_NAMES } from '../ports/queues/queue-ports.js'
  * A flag for a port moves the first such port of the file, or else adds it to the first service that could have it.
  * @param {import('../config/plan.js').Plan | undefined} plan
  * @param {Ports} flags
- * @param {{ freePorts: boolean, host: string }} options freePorts: with `--port 0`
+ * @param {{ freePorts: boolean, movesKafka: boolean }} options freePorts: with `--port 0`. movesKafka: with any `--port`
  * @returns {{ own: Ports, services: NamedPorts[] }} own: the ports that belong to no service
  */
-export function queueServicesOf(plan, flags, { freePorts, host }) {
+export function queueServicesOf(plan, flags, { freePorts, movesKafka }) {
   const { users, tls, stompDialect, ...numbers } = flags
   /** @type {Ports} */ const own = { users, tls, stompDialect }
   /** @type {NamedPorts[]} */
   const services = (plan?.queueServices ?? []).flatMap(({ name, ports }) => ports.map((some) => ({ ...some, name })))
-  const taken = new Set(Object.values(numbers))
+  const ofKafka = (movesKafka ? [] : (plan?.brokers ?? [])).flatMap(({ published }) => [...(published?.values() ?? [])])
+  const taken = new Set([...Object.values(numbers), ...ofKafka])
   for (const kind of PORT_NAMES) {
     const option = /** @type {const} */ (`${kind}Port`)
     const having = services.filter((service) => service[option] !== undefined)
@@ -37,11 +37,10 @@ export function queueServicesOf(plan, flags, { freePorts, host }) {
       taken.add(port)
     }
   }
-  // If a Kafka listener of the file needs users or a certificate, the flag is meant for that one. But other
-  // machines never get around `--user`.
+  // If a Kafka listener of the file needs a certificate, the flag is meant for that one.
   const protocols = String(plan?.brokers.map((broker) => broker.protocols))
   const given = {
-    ...(users && !(protocols.includes('SASL') && isLoopback(host)) && { users }),
+    ...(plan?.queuesTakeUsers && { users }),
     ...(tls && !protocols.includes('SSL') && { tls }),
     ...(stompDialect && { stompDialect }),
   }
@@ -62,6 +61,7 @@ export async function withoutRunningServices(plan, flags, { freePorts, host }) {
     const port = await portInUse(service.ports, kinds, host)
     if (port) skipped.push({ name: service.name, why: `port ${port} is in use, so its container may still run` })
     else queueServices.push(service)
+    for (const { ignore } of port ? service.definitions : []) ignore?.(`${service.name} is skipped`)
   }
   return { ...plan, queueServices, skipped }
 }

@@ -4,6 +4,11 @@ import { refuse } from './arguments.js'
 import { configNamed } from '../config/config-names.js'
 import { FILE_BYTES_MAX } from '../config/text-files.js'
 
+/** @typedef {import('../../index.js').TopicSpec} TopicSpec */
+
+/** Kafka's number for the configs of a topic. */
+const TOPIC_RESOURCE = 2
+
 /** @param {string} flag @param {string} path */
 export function contentsOf(flag, path, bytesMax = FILE_BYTES_MAX) {
   if (/-----BEGIN|\n/.test(path)) refuse(`${flag}: needs the path of a file, not its contents`, 2)
@@ -61,6 +66,58 @@ export function warnOfKeptSettings({ settings }, configs, profile) {
     console.warn(
       'tabmq: the data folder keeps the profile lab from an earlier start. To change it, use --profile kafka',
     )
+}
+
+/**
+ * The topics of a file and of `--topic`, whose values `createCluster` has checked.
+ * @param {TopicSpec[]} ofFiles @param {string[]} flags @returns {TopicSpec[]}
+ */
+export const topicsOf = (ofFiles = [], flags = []) => [
+  ...ofFiles,
+  ...flags.map((text) => {
+    const [topic, ...parts] = text.split(':')
+    const [numPartitions, replicationFactor] = parts.map(Number).filter(Boolean)
+    const configEntries = parts.filter((part) => !Number(part)).map((value) => ({ name: 'cleanup.policy', value }))
+    return { topic, numPartitions, replicationFactor, configEntries }
+  }),
+]
+
+/**
+ * Names the topics that a data folder has with other settings than those that are asked for.
+ * @param {import('../../index.js').Cluster} cluster @param {TopicSpec[]} topics
+ */
+export async function warnOfKeptTopics(cluster, topics) {
+  if (topics.length === 0) return
+  const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
+  const metadata = await admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) })
+  const { resources } = await admin.describeConfigs({
+    resources: topics.map(({ topic }) => ({ type: TOPIC_RESOURCE, name: topic })),
+    includeSynonyms: false,
+  })
+  await admin.disconnect()
+  const partitionsOf = new Map(metadata.topics.map(({ name, partitions }) => [name, partitions]))
+  const configsOf = new Map(resources.map(({ resourceName, configEntries }) => [resourceName, configEntries]))
+  /** The brokers write lists, numbers and booleans in their own way. @param {unknown} value */
+  const plain = (value) =>
+    String(Number(value) || value)
+      .toLowerCase()
+      .split(/\s*,\s*/)
+      .sort()
+      .join()
+  for (const { topic, numPartitions = -1, replicationFactor = -1, configEntries = [] } of topics) {
+    const partitions = partitionsOf.get(topic) ?? []
+    const replicas = partitions[0]?.replicas.length
+    const kept = [
+      numPartitions > 0 && numPartitions !== partitions.length && `partitions=${partitions.length}`,
+      replicationFactor > 0 && replicationFactor !== replicas && `replicas=${replicas}`,
+      ...configEntries.map(({ name, value }) => {
+        const stored = configsOf.get(topic)?.find(({ configName }) => configName === name)
+        return stored && plain(stored.configValue) !== plain(value) && `${name}=${stored.configValue}`
+      }),
+    ].filter(Boolean)
+    if (kept.length > 0)
+      console.warn(`tabmq: the data folder keeps the topic ${topic} as it is, with ${kept.join(', ')}`)
+  }
 }
 
 /** Kafka, too, would start and then fail its clients. @param {import('../../index.js').Cluster} cluster */

@@ -24,7 +24,7 @@ export function parseConfigFile(text, env, warn) {
   if (text.trim() === '') warn('a file of --config-file is empty')
   // The continued lines of a property may look like YAML.
   if (!YAML_LINE.test(text.replace(/^([\w.-]+=.*\\\n)(?:.*\\\n)*.*/gm, '$1'))) return { configs: parseProperties(text) }
-  const parsed = yamlOf(text)
+  const parsed = yamlOf(text, warn)
   const root = mappingOf(parsed)
   if (servicesIn(root)) return { root }
   const lookup = {
@@ -55,16 +55,16 @@ export function parseProperties(text) {
 /** A value of an env file. @param {string} value */
 const unquoted = (value) => /^(['"])(.*)\1(?:\s+#.*)?$/.exec(value.trim())?.[2] ?? value.split(/(?:^|\s)#/)[0].trim()
 
-/** @param {string} text */
-function yamlOf(text) {
+/** @param {string} text @param {(sentence: string) => void} warn */
+function yamlOf(text, warn) {
   try {
-    return parseYaml(text)
+    return parseYaml(text, warn)
   } catch (error) {
     // Pasting often spoils the indentation. Where each line is a variable, that is harmless.
     const flat = text.replace(/^[ \t]+/gm, '').replace(/^environment:[ \t]*(#.*)?$/m, '')
     if (/^(services|image):/m.test(flat)) throw error
     try {
-      return parseYaml(flat)
+      return parseYaml(flat, warn)
     } catch {
       throw error
     }

@@ -8,9 +8,11 @@ import { activemqService } from './services/activemq.js'
 import { clusterIdIn, nodeIdOf, securityIn, sharedConfigs } from './services/kafka.js'
 import { kafkaConfigs } from './services/kafka-configs.js'
 import { listeningOf, usableConfig } from './services/kafka-ports.js'
-import { topicsOfCommands, topicsOfVariables } from './services/kafka-topics.js'
+import { topicsOfVariables, withCommands } from './services/kafka-topics.js'
+import { usersOfCommands } from './services/kafka-users.js'
 import { rabbitmqService } from './services/rabbitmq.js'
 import { selectServices } from './services/selection.js'
+import { SetupCommands } from './services/setup-commands.js'
 import { usableTopics } from './services/start-topics.js'
 import { readText } from './text-files.js'
 
@@ -27,6 +29,8 @@ const BROKERS_MAX = 9
  * @property {import('./services/kafka.js').RefusalOf} refusalOf
  * @property {string[]} [profiles]
  * @property {number} [brokers] of `--brokers`, or of the data folder
+ * @property {boolean} [isStored] `brokers` is of the data folder
+ * @property {boolean} [isExposed] other machines reach the ports
  * @property {[name: string, value: string | null][]} [overrides] of `--config` and `--unset-config`
  * @property {string[]} [topics] the names in `--topic`
  * @property {boolean} [hasUsers]
@@ -56,38 +60,70 @@ export function planOf(files, given, warn) {
     const brokers = all.slice(0, count)
     for (const service of kafka.filter((one) => !brokers.some((broker) => broker.service === one)))
       skipped.set(service, `the cluster has only ${count} broker${count === 1 ? '' : 's'}`)
-    const creators = all.length > 0 ? [...roles.keys()].filter((one) => topicsOfCommands(one.commands).length > 0) : []
-    for (const service of creators.filter((one) => roles.get(one) === 'other')) {
-      skipped.set(service, 'its topics are created without running it')
-      for (const sentence of [...service.warnings, ...service.errors]) warn(sentence)
-    }
 
     const { refusalOf, overrides = [], topics: taken = [], hasUsers = false, hasTls = false } = given
     const overridden = overrides.map(([name]) => configNamed(name))
-    const topics = [
-      ...all.flatMap(({ env }) => topicsOfVariables(env)),
-      ...creators.flatMap((service) => topicsOfCommands(service.commands)),
-    ]
-    return {
+    const countIs = `the number of brokers ${given.isStored ? 'in the data folder' : '(--brokers)'}`
+    const limits = { count, countIs, refusalOf }
+    const [setup, active] = [new SetupCommands(), [...roles.keys()]]
+    const ofVariables = all.flatMap(({ env }) => topicsOfVariables(env))
+    const listening = brokers.map((broker) => ({ name: broker.name, nodeId: nodeIdOf(broker), ...listeningOf(broker) }))
+    warnOfSharedPorts(listening, warn)
+    // If a Kafka listener of the file needs users, the flag is meant for that one. But other machines never get around it.
+    const hasSasl = listening.some(({ protocols }) => protocols.some((protocol) => protocol.startsWith('SASL')))
+    const queuesTakeUsers = hasUsers && (!hasSasl || Boolean(given.isExposed))
+    const plan = {
       /** The number of brokers in the compose file, of which `count` start. */
       described: kafka.length > 0 ? all.length : 0,
       count,
-      brokers: brokers.map((broker) => ({ name: broker.name, nodeId: nodeIdOf(broker), ...listeningOf(broker) })),
-      configs: sharedConfigs(brokers, { count, overridden, refusalOf }, warn),
-      topics: usableTopics(topics, { count, taken, refusalOf }, warn),
+      brokers: listening,
+      configs: sharedConfigs(brokers, { ...limits, overridden }, warn),
+      topics: usableTopics(withCommands(ofVariables, all.length > 0 ? active : []), { ...limits, taken, setup }, warn),
       clusterId: clusterIdIn(brokers, warn),
       ...securityIn(brokers, commands, { hasUsers, hasTls }, warn),
-      queueServices: queueServicesOf(roles, commands, warn),
-      skipped: [...skipped].map(([{ name }, why]) => ({ name, why })),
+      /** True if `--user` applies to the queue server's ports. */
+      queuesTakeUsers,
+      queueServices: queueServicesOf(roles, { setup, hasUsers: queuesTakeUsers, warn }),
     }
+    for (const words of commands)
+      if (usersOfCommands([words]).some(([name]) => Object.hasOwn(plan.users ?? {}, name))) setup.mark(words)
+
+    const setups = new Set(active.filter((service) => roles.get(service) === 'other' && setup.summaryOf(service)))
+    for (const service of active) {
+      const own = setups.has(service) ? [...service.warnings, ...service.errors] : []
+      for (const sentence of [...own, setup.warningFor(service)]) if (sentence) warn(sentence)
+    }
+    const reasons = [...skipped].map(([service, reason]) => ({
+      name: service.name,
+      // The queue server can still refuse what a command declares.
+      get why() {
+        return (setups.has(service) && setup.summaryOf(service)) || reason
+      },
+    }))
+    return { ...plan, skipped: reasons }
   })
 }
 
-/** @param {Map<Service, import('./services/roles.js').Role>} roles @param {string[][]} commands of all services @param {Warn} warn */
-function queueServicesOf(roles, commands, warn) {
+/** @param {{ name?: string, published?: Map<number, number> }[]} brokers @param {Warn} warn */
+function warnOfSharedPorts(brokers, warn) {
+  /** @type {Map<number, string | undefined>} */ const owners = new Map()
+  for (const { name, published } of brokers)
+    for (const port of new Set(published?.values()))
+      if (!port || !owners.has(port)) owners.set(port, name)
+      else warn(`${owners.get(port)} and ${name} both publish port ${port}, so the second gets another`)
+}
+
+/**
+ * @param {Map<Service, import('./services/roles.js').Role>} roles
+ * @param {Omit<import('./services/rabbitmq.js').Context, 'senders'>} context
+ */
+function queueServicesOf(roles, context) {
+  const { warn } = context
   const [first] = [...roles.keys()].filter((service) => roles.get(service) === 'rabbitmq')
+  const others = [...roles.keys()].filter((service) => roles.get(service) !== 'rabbitmq')
   const services = [...roles].flatMap(([service, role]) => {
-    if (role === 'rabbitmq') return rabbitmqService(service, service === first ? commands : [])
+    if (role === 'rabbitmq')
+      return rabbitmqService(service, { ...context, senders: [service, ...(service === first ? others : [])] })
     return role === 'activemq' || role === 'artemis' ? activemqService(service, role === 'artemis') : []
   })
   for (const sentence of services.flatMap((service) => service.warnings)) warn(sentence)

@@ -31,6 +31,9 @@ export const isFile = (path) => Boolean(statsOf(path)?.isFile())
 /** @param {string} path */
 export const isFolder = (path) => Boolean(statsOf(path)?.isDirectory())
 
+/** Why a path gives no text. @param {string} path */
+export const absenceOf = (path) => (statsOf(path) ? 'not a file' : 'missing')
+
 /** Undefined if there is no such file. Throws if it is too large or can't be read. @param {string} path */
 export function readText(path, bytesMax = FILE_BYTES_MAX) {
   const stats = statsOf(path)

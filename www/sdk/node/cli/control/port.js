@@ -3,6 +3,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { bind } from '../../ports/bind.js'
 import { isLocalName, nameIn } from '../../ports/hosts.js'
+import { hostInUrl } from '../../ports/kafka/index.js'
 import { jsonText } from '../../config/json-text.js'
 import { Security, checkSecurity } from '../../security/index.js'
 
@@ -50,7 +51,8 @@ const STATUS = { TabmqOptionError: 400, TabmqFileError: 400, TabmqSnapshotError:
  * @param {Routes} routes @param {{ port: number } & Parameters<typeof checkSecurity>[0]} options
  */
 export async function openControlPort(routes, { port, users, tls }) {
-  const security = new Security(checkSecurity({ tls }))
+  const checked = checkSecurity({ tls })
+  const security = new Security(checked)
   const logins = users && Object.entries(users).map(([name, password]) => digest(`${name}:${password}`))
   const server = security.createHttpServer({ headersTimeout: 10000 }, async (request, response) => {
     const gone = new AbortController()
@@ -72,7 +74,7 @@ export async function openControlPort(routes, { port, users, tls }) {
     response.end(body)
   })
   server.maxConnections = CONNECTIONS_MAX
-  return `${security.scheme('http')}://${HOST}:${await bind(server, HOST, port)}`
+  return `${security.scheme('http')}://${hostInUrl(HOST, checked.tls, isLocalName)}:${await bind(server, HOST, port)}`
 }
 
 /** @param {string | Uint8Array} login */

@@ -5,11 +5,12 @@ import { checkHealth, problemsOf } from './health.js'
 
 /**
  * @param {import('../../../index.js').Cluster} cluster
- * @param {{ addresses: string[], urls: object, snapshot: Uint8Array | null, queues?: import('./health.js').QueueState }} start
- *   snapshot: that of `--load`
+ * @param {{ addresses?: import('../../../index.js').Addresses, urls: object, services: { name: string, urls: object }[],
+ *   snapshot: Uint8Array | null, queues?: import('./health.js').QueueState, afterReset: () => Promise<unknown> }} start
+ *   services: of a compose file. snapshot: that of `--load`
  * @returns {import('./port.js').Routes}
  */
-export function controlRoutes(cluster, { addresses, urls, snapshot, queues }) {
+export function controlRoutes(cluster, { addresses, urls, services, snapshot, queues, afterReset }) {
   /** @type {Promise<unknown>} */ let last = Promise.resolve()
   /** A reset within a restore would undo half of it. @template T @param {() => Promise<T>} work */
   function inTurn(work) {
@@ -33,6 +34,7 @@ export function controlRoutes(cluster, { addresses, urls, snapshot, queues }) {
     const down = states().filter(({ state }) => state === 'crashed' || state === 'stopped')
     await Promise.all(down.map(({ id }) => cluster.start(id)))
     await cluster.reset()
+    await afterReset()
     if (snapshot) await cluster.restore(snapshot)
   }
 
@@ -44,10 +46,16 @@ export function controlRoutes(cluster, { addresses, urls, snapshot, queues }) {
 
   return {
     'GET /ready': () => ({
-      bootstrapServers: addresses.join(','),
+      bootstrapServers: addresses?.join(',') ?? '',
+      listeners: Object.entries(addresses?.listeners ?? {}).map(([name, own]) => ({
+        name,
+        protocol: addresses?.protocols?.[name],
+        bootstrapServers: own.join(','),
+      })),
       brokers: states(),
       problems: problemsOf(cluster, queues),
       ...urls,
+      services: services.map((service) => ({ name: service.name, ...service.urls })),
     }),
     'GET /health': () => checkHealth(problemsOf(cluster, queues)),
     'POST /reset': () => inTurn(reset),

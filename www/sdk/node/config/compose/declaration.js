@@ -9,6 +9,23 @@ const KEYS = new Set(
     ' ',
   ),
 )
+/** The names of a container. They matter only to shovels, so their variables need not be set either. */
+const NAME_KEYS = ['hostname', 'container_name', 'networks']
+/** The rest of the keys of a service in Compose's specification, and in its older formats. */
+const OTHER_KEY = new RegExp(
+  `^(${`x-.* << annotations attach blkio_config cap_add cap_drop cgroup cgroup_parent cpu_\\w+ cpus cpuset credential_spec depends_on
+  develop device_cgroup_rules devices dns dns_opt dns_search dockerfile domainname expose external_links extra_hosts gpus group_add
+  healthcheck init ipc isolation label_file labels links log_driver log_opt logging mac_address mem_\\w+ memswap_limit models net
+  oom_kill_disable oom_score_adj pid pids_limit platform post_start pre_start pre_stop privileged provider pull_\\w+ read_only restart
+  runtime security_opt shm_size stdin_open stop_grace_period stop_signal storage_opt sysctls tmpfs tty ulimits use_api_socket user
+  userns_mode uts volume_driver volumes_from working_dir`.replace(/\s+/g, '|')})$`,
+)
+/** The form that a key can't have. @type {Record<string, string[]>} */
+const WRONG_FORMS = {
+  'a text': ['environment', 'deploy'],
+  'a list': ['build', 'deploy', 'extends', 'image', 'network_mode', 'scale'],
+  'a mapping': 'command configs entrypoint env_file image network_mode ports profiles scale secrets volumes'.split(' '),
+}
 const NEVER_MERGED = ['command', 'entrypoint']
 /** Of one service, with its aliases expanded. */
 const VALUES_MAX = 100_000
@@ -19,6 +36,7 @@ const DEPTH_MAX = 20
  * @typedef {Object} Declaration
  * @property {Mapping} keys with their variables replaced, their paths absolute, and each in one form
  * @property {string[]} unset the variables that it uses, and that are not set
+ * @property {string[]} ignored what is wrong in it, each with a reason and without its value
  * @property {string[]} errors they count only if the service is started
  */
 
@@ -27,7 +45,7 @@ const DEPTH_MAX = 20
  * @param {Map<string, string>} variables @returns {Declaration}
  */
 export function declarationOf(service, folder, variables) {
-  /** @type {Declaration} */ const declaration = { keys: {}, unset: [], errors: [] }
+  /** @type {Declaration} */ const declaration = { keys: {}, unset: [], ignored: [], errors: [] }
   const lookup = {
     get: (/** @type {string} */ name) => variables.get(name),
     unset: (/** @type {string} */ name) => void declaration.unset.push(name),
@@ -50,11 +68,36 @@ export function declarationOf(service, folder, variables) {
 
   for (const [key, value] of Object.entries(mappingOf(service))) {
     const name = key.replace(REPLACES, '')
-    if (!KEYS.has(name) || (value === null && name === key)) continue
+    const isRead = KEYS.has(name) || NAME_KEYS.includes(name)
+    if (!isRead && !OTHER_KEY.test(name))
+      declaration.ignored.push(`the key ${nameIn(name)}, which Compose doesn't have`)
+    if (!isRead || (value === null && name === key)) continue
+    const form = Array.isArray(value) ? 'a list' : isMapping(value) ? 'a mapping' : 'a text'
+    if (value && WRONG_FORMS[form].includes(name)) {
+      declaration.ignored.push(`${name}, which can't be ${form}`)
+      continue
+    }
+    const [unset, errors] = [declaration.unset.length, declaration.errors.length]
     declaration.keys[key] = value === null ? null : normalized(name, interpolated(value, 0), folder)
+    if (name === 'environment')
+      declaration.keys[key] &&= withoutMistakes(mappingOf(declaration.keys[key]), declaration.ignored)
+    if (NAME_KEYS.includes(name)) [declaration.unset.length, declaration.errors.length] = [unset, errors]
   }
   return declaration
 }
+
+/** What follows a name may be a secret. @param {string} text */
+const nameIn = (text) => text.slice(0, 100).replace(/[^\w.-].*/s, '…')
+
+/** @param {Mapping} variables @param {string[]} ignored gets the mistakes */
+const withoutMistakes = (variables, ignored) =>
+  Object.fromEntries(
+    Object.entries(variables).filter(([name, value]) => {
+      const isWrong = /[:=\s]/.test(name) || typeof (value ?? '') !== 'string'
+      if (isWrong) ignored.push(`the variable ${nameIn(name)}, which is neither "NAME: value" nor "- NAME=value"`)
+      return !isWrong
+    }),
+  )
 
 /** @param {string} key @param {unknown} value @param {string} folder */
 function normalized(key, value, folder) {
@@ -87,6 +130,7 @@ export function variablesOf(value) {
 export const merged = (base, over) => ({
   keys: mergedMapping(base?.keys ?? {}, over.keys),
   unset: [...new Set([...(base?.unset ?? []), ...over.unset])],
+  ignored: [...new Set([...(base?.ignored ?? []), ...over.ignored])],
   errors: [...new Set([...(base?.errors ?? []), ...over.errors])],
 })
 

@@ -1,7 +1,7 @@
 // What the Dockerfile of a `build:` service says about its container. Nothing in it is run.
 import { basename, join, posix } from 'node:path'
 import { isFolder, namesIn } from '../text-files.js'
-import { splitWords } from './shell.js'
+import { splitWords } from './shell-syntax.js'
 
 /**
  * @typedef {Object} Built the last stage of a Dockerfile

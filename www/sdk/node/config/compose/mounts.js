@@ -1,7 +1,7 @@
 // The files that a container would see: its bind mounts, configs and secrets, and what its Dockerfile copies.
 import { homedir } from 'node:os'
 import { join, posix, resolve } from 'node:path'
-import { isFile, isFolder, namesIn, readText } from '../text-files.js'
+import { isFile, namesIn, readText } from '../text-files.js'
 import { isMapping, scalarOf } from './yaml.js'
 
 /** Linux's limit. */
@@ -70,10 +70,12 @@ export class ContainerFiles {
     return [...new Set([...paths, ...mounted])].filter((path) => this.has(path)).sort()
   }
 
-  /** The files that are mounted by name, like `server.properties`, but don't exist on this machine. */
+  /** The secrets, and the files that are mounted by name like `server.properties`, that are no files on this machine. */
   missing() {
     return [...this.#mounts].flatMap(([target, { source }]) =>
-      source && /\.(conf|config|json|properties|pem|xml)$/.test(target) && !isFile(source) && !isFolder(source)
+      source &&
+      /[^/]\.(conf|config|json|properties|pem|xml|sh)$|^\/run\/secrets\/[^/]+$/.test(target) &&
+      !isFile(source)
         ? source
         : [],
     )

@@ -1,6 +1,6 @@
 // Reads compose files into one list of services, with `.env`, `include`, `extends` and overrides.
 import { dirname, join, resolve } from 'node:path'
-import { readText } from '../text-files.js'
+import { absenceOf, readText } from '../text-files.js'
 import { declarationOf, merged } from './declaration.js'
 import { parseEnvFile } from './env-file.js'
 import { interpolate } from './interpolate.js'
@@ -43,7 +43,8 @@ export function loadProject(files, env) {
   function open(path) {
     if (!opened.has(path)) {
       const text = readText(path)
-      opened.set(path, text === undefined ? text : { path, root: mappingOf(within(path, () => parseYaml(text))) })
+      const warn = (/** @type {string} */ sentence) => void warnings.push(`${path}: ${sentence}`)
+      opened.set(path, text === undefined ? text : { path, root: mappingOf(within(path, () => parseYaml(text, warn))) })
     }
     return opened.get(path)
   }
@@ -55,7 +56,7 @@ export function loadProject(files, env) {
     const lookup = { get: (/** @type {string} */ name) => outer.get(name) ?? own.get(name), unset() {} }
     for (const path of paths.length > 0 ? paths : [join(folder, '.env')]) {
       const text = readText(path)
-      if (text === undefined && paths.length > 0) warnings.push(`the env file ${path} is missing`)
+      if (text === undefined && paths.length > 0) warnings.push(`the env file ${path} is ${absenceOf(path)}`)
       for (const pair of within(path, () => parseEnvFile(text ?? '', lookup))) own.set(...pair)
     }
     return new Map([...own, ...outer])
@@ -78,7 +79,11 @@ export function loadProject(files, env) {
     const [service, path] = [scalarOf(link.service), link.file ? pathIn(folder, scalarOf(link.file)) : undefined]
     const other = path ? open(path) : file
     if (!other || !Object.hasOwn(servicesIn(other.root) ?? {}, service)) {
-      warnings.push(`${name} extends ${service}, which is missing from ${path ?? file.path}`)
+      warnings.push(
+        service
+          ? `${name} extends ${service}, which is missing from ${path ?? file.path}`
+          : `the extends of ${name} names no service`,
+      )
       return { ...own, keys }
     }
     const base = extended(other, service, path ? dirname(path) : folder, variables, depth + 1)
@@ -91,7 +96,7 @@ export function loadProject(files, env) {
     const long = isMapping(entry) ? entry : { path: entry }
     const pathsOf = (/** @type {unknown} */ value) => listOf(value).map((one) => pathIn(folder, textOf(one, variables)))
     const found = pathsOf(long.path).flatMap((path) => {
-      if (!open(path)) warnings.push(`the included file ${path} is missing`)
+      if (!open(path)) warnings.push(`the included file ${path} is ${absenceOf(path)}`)
       return open(path) ?? []
     })
     if (found.length === 0) return

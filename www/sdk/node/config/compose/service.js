@@ -1,20 +1,26 @@
 // The container that Compose would start for a service, as far as it tells about a broker.
 import { posix, resolve } from 'node:path'
-import { readText } from '../text-files.js'
+import { absenceOf, readText } from '../text-files.js'
 import { readDockerfile } from './dockerfile.js'
 import { parseEnvFile, parseRawEnvFile } from './env-file.js'
 import { ContainerFiles } from './mounts.js'
 import { publishedPorts } from './ports.js'
-import { commandsOf, splitWords } from './shell.js'
+import { commandsOf } from './shell.js'
+import { splitWords } from './shell-syntax.js'
 import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
+
+/** Of one service, only so many get a warning. */
+const MISTAKES_MAX = 20
 
 /**
  * @typedef {Object} Service
  * @property {string} name
+ * @property {string[]} hosts the names by which containers reach it
  * @property {string[]} images the one that it names and the one that its Dockerfile begins with, without their tags
  * @property {Map<string, string>} env
  * @property {ContainerFiles} files
  * @property {string[][]} commands what it runs in place of the image's command
+ * @property {string[][]} inCases the commands in `case` blocks, which may not run
  * @property {(replica?: number) => Map<number, number[]> | undefined} published the host's ports by the container's;
  *   undefined in the host's network
  * @property {number} replicas
@@ -31,7 +37,7 @@ import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
  */
 export function serviceOf(name, { keys, ...problems }, variables, resources) {
   const [unset, errors] = [new Set(problems.unset), [...problems.errors]]
-  /** @type {string[]} */ const warnings = []
+  const warnings = problems.ignored.slice(0, MISTAKES_MAX).map((what) => `in ${name}, ignored ${what}`)
   /** A broken service that is no broker must not keep the brokers from starting. @template T @param {() => T} read */
   function attempt(read, where = '') {
     try {
@@ -50,7 +56,8 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
   }
   for (const { path, required, format } of listOf(keys.env_file).map(mappingOf)) {
     const text = attempt(() => readText(String(path)))
-    if (text === undefined && required !== 'false') warnings.push(`the env_file ${path} of ${name} is missing`)
+    if (text === undefined && required !== 'false')
+      warnings.push(`the env_file ${path} of ${name} is ${absenceOf(String(path))}`)
     const parse = format === 'raw' ? parseRawEnvFile : parseEnvFile
     for (const pair of attempt(() => parse(text ?? '', lookup), `${path}: `) ?? []) env.set(...pair)
   }
@@ -70,18 +77,20 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
   const first = attempt(() => publishedPorts(ports, 0))
   if (first?.wrong) warnings.push(`${name} has ports that are not [HOST:]CONTAINER, which are ignored`)
   const replicas = scalarOf(mappingOf(keys.deploy).replicas ?? keys.scale)
+  const aliases = Object.values(mappingOf(keys.networks)).flatMap((network) => listOf(mappingOf(network).aliases))
   return {
     name,
+    hosts: [name, keys.hostname, keys.container_name, ...aliases].map(scalarOf).filter(Boolean),
     images: [scalarOf(keys.image), built?.image ?? ''].map(withoutTag).filter(Boolean),
     env,
     files,
-    commands: attempt(() => commandsOf(start, env, files)) ?? [],
+    ...(attempt(() => commandsOf(start, env, files)) ?? { commands: [], inCases: [] }),
     published: (replica = 0) =>
       keys.network_mode === 'host'
         ? undefined
         : ((replica ? publishedPorts(ports, replica) : first)?.published ?? new Map()),
     replicas: /^\d+$/.test(replicas) ? Number(replicas) : 1,
-    profiles: listOf(keys.profiles).map(scalarOf),
+    profiles: listOf(keys.profiles).map(scalarOf).filter(Boolean),
     warnings: [...[...unset].map(notSet), ...warnings],
     errors,
   }

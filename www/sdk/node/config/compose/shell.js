@@ -1,89 +1,79 @@
-// Lists the commands of a container's shell scripts, without running any. It follows variables, arrays, `for` loops,
-// functions, `sh -c` and mounted scripts. Each branch of an `if` counts, and none of a `case`, which in an image's
+// Lists the commands of a container's shell scripts, without running any. It follows variables, arrays, loops,
+// functions, pipes, `sh -c` and mounted scripts. Each branch of an `if` counts, and none of a `case`, which in an image's
 // entrypoint lists what else the image can do.
 import { posix } from 'node:path'
+import { QUOTED, SUBSTITUTION, parse } from './shell-syntax.js'
+import { UNKNOWN, fieldsOf, linesOf, modified, outputOf, xargsCommands } from './shell-text.js'
 
-/** Stands in a word for what only running the script would tell. */
-export const UNKNOWN = '\0'
+export { UNKNOWN }
+
+/** @typedef {import('./shell-syntax.js').Command} Command */
 
 /** The work for one service, in characters. The rest of a longer script is not read. */
 const BUDGET = 5_000_000
 const COMMAND_COST = 200
+const WORD_COST = 20
 const DEPTH_MAX = 20
 
-const QUOTED = String.raw`'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*"`
-const SUBSTITUTION = String.raw`\$\((?:[^()]|\([^()]*\))*\)|\x60[^\x60]*\x60`
-const WORD = String.raw`(?:${QUOTED}|${SUBSTITUTION}|\$\{[^\${}]*\}|\\.|[^\s;&|()'"\\])+`
-const TOKEN = new RegExp(String.raw`\\\n|#[^\n]*|\(\)|[\n;&|()]|${WORD}`, 'gs')
 const EXPANSION = String.raw`${SUBSTITUTION}|\$\{[^\${}]*\}|\$(?:\d|[@*]|\w+)`
-const PART = new RegExp(String.raw`${QUOTED}|\\.|${EXPANSION}|[^'"\\$\x60]+|.`, 'gs')
+const PART = new RegExp(String.raw`${QUOTED}|\\.|\$'[^']*'|${EXPANSION}|[^'"\\$\x60]+|.`, 'gs')
 const IN_QUOTES = new RegExp(String.raw`\\[\n"\\$\x60]|${EXPANSION}`, 'gs')
-const KEYWORDS = new Set([
-  'do',
-  'then',
-  'else',
-  'elif',
-  'if',
-  '!',
-  '{',
-  'exec',
-  'export',
-  'local',
-  'declare',
-  'function',
-])
+const ASSIGNMENT = /^(\w+)(\[[^\]]*\])?(\+?)=(.*)$/s
 const SHELL = /(^|\/)(ba|a|da|z)?sh$/
-
-/** Splits a `command:` that is a text, as Compose does: by quotes and spaces, and no more. @param {string} text */
-export function splitWords(text) {
-  const words = text.match(new RegExp(String.raw`(?:${QUOTED}|\\.|[^\s\\])+`, 'gs')) ?? []
-  return words.map((word) =>
-    word.replace(new RegExp(String.raw`${QUOTED}|\\.`, 'gs'), (part) => {
-      if (part[0] === '\\') return part[1] === '\n' ? '' : part[1]
-      return part[0] === "'" ? part.slice(1, -1) : part.slice(1, -1).replace(/\\(["\\])/g, '$1')
-    }),
-  )
-}
-
-/** The commands of a script, each as its words with their quotes. @param {string} script */
-function parse(script) {
-  /** @type {string[][]} */ const commands = [[]]
-  let isInArray = false
-  for (const [token] of script.matchAll(TOKEN)) {
-    const words = commands[commands.length - 1]
-    if (token === '\\\n' || token[0] === '#' || (isInArray && token === '\n')) continue
-    if (token === '(' && words.at(-1)?.endsWith('=')) {
-      isInArray = true
-      words.push(token)
-    } else if (/^[\n;&|()]$/.test(token)) {
-      isInArray = false
-      commands.push([])
-    } else if (token === '()') commands.push([...words.splice(0), token], [])
-    else if (words.length > 0 || !(KEYWORDS.has(token) || token === '-a')) words.push(token)
-  }
-  return commands.filter((words) => words.length > 0)
-}
+const LOOPS = ['for', 'select', 'while', 'until']
 
 /**
  * @param {string[]} start the container's entrypoint and command
  * @param {Map<string, string>} env @param {import('./mounts.js').ContainerFiles} files
- * @returns {string[][]} the words of each command
+ * @returns {{ commands: string[][], inCases: string[][] }} the words of each command. inCases: of those that may not run
  */
 export function commandsOf(start, env, files) {
-  /** @type {string[][]} */ const found = []
+  /** @type {ReturnType<typeof commandsOf>} */ const found = { commands: [], inCases: [] }
   /** @type {Map<string, string[]>} */ const variables = new Map([...env].map(([name, value]) => [name, [value]]))
-  /** @type {Map<string, string[][]>} */ const functions = new Map()
+  /** @type {Map<string, Command[]>} */ const functions = new Map()
   /** @type {string[]} */ let positional = []
-  let budget = BUDGET
+  let [budget, depth, assignments, isInCase] = [BUDGET, 0, 0, false]
 
-  /** @param {string} expansion such as `$1`, `${NAME:-default}` or `${LIST[@]}` @returns {string[]} */
+  /** @param {string} name @param {string[]} values */
+  function assign(name, values) {
+    assignments++
+    variables.set(name, isInCase ? [UNKNOWN] : values)
+  }
+
+  /** @param {string} text @param {number} [most] */
+  function split(text, most) {
+    const separators = variables.get('IFS')?.[0] ?? ' \t\r\n'
+    budget -= separators.length
+    return fieldsOf(text, separators, most)
+  }
+
+  /** @param {string} expansion such as `$1`, `${NAME:-default}`, `${LIST[@]}` or `$(cat FILE)` @returns {string[]} */
   function valuesOf(expansion) {
-    const [, name, all, otherwise] = /^\$\{?(\w+|[@*])(\[[@*]\])?(?::?[-=]([^}]*))?\}?$/.exec(expansion) ?? []
-    if (name === '@' || name === '*') return positional
-    const values = /^\d$/.test(name) ? positional.slice(Number(name) - 1, Number(name)) : variables.get(name)
-    const result = values?.[0] ? values.slice(0, all ? undefined : 1) : [otherwise ?? values?.[0] ?? UNKNOWN]
+    const result = /^(\$\(|`)/.test(expansion)
+      ? [substituted(expansion.slice(expansion[0] === '`' ? 1 : 2, -1))]
+      : parameter(expansion.replace(/^\$\{?|\}$/g, ''))
     budget -= result.join().length
     return budget > 0 ? result : [UNKNOWN]
+  }
+
+  /** @param {string} script */
+  function substituted(script) {
+    if (script.startsWith('(')) return UNKNOWN
+    return walk(parse(script.replace(/^\s*</, 'cat <'))).trimEnd()
+  }
+
+  /** @param {string} text between the braces */
+  function parameter(text) {
+    const [, name, index = '0', operation] = /^(\w+|[@*])(?:\[([@*]|\d+)\])?(.*)$/s.exec(text) ?? []
+    if (!name) return [UNKNOWN]
+    if (name === '@' || name === '*') return operation ? [UNKNOWN] : positional
+    const all = /^\d$/.test(name) ? positional.slice(Number(name) - 1, Number(name)) : variables.get(name)
+    const isWhole = /[@*]/.test(index) || all?.[0] === UNKNOWN
+    const values = (isWhole ? all : all?.slice(Number(index), Number(index) + 1)) ?? []
+    const [, otherwise] = /^:?[-=](.*)$/s.exec(operation) ?? []
+    if (otherwise !== undefined) return values[0] ? values : [otherwise]
+    budget -= values.join().length + values.length * operation.length
+    return values.length > 0 && budget > 0 ? values.map((value) => modified(value, operation)) : [UNKNOWN]
   }
 
   /** The words that one becomes. @param {string} word */
@@ -95,85 +85,190 @@ export function commandsOf(start, env, files) {
       if (part.length > 1 && part[0] === "'") pieces = [part.slice(1, -1)]
       else if (part.length > 1 && part[0] === '"') pieces = [part.slice(1, -1).replace(IN_QUOTES, inQuotes)]
       else if (part[0] === '\\') pieces = [part.slice(1).trim()]
-      else if (part.length > 1 && /^[$`]/.test(part)) {
-        const value = valuesOf(part).join(' ')
-        pieces = splits ? value.split(/\s+/) : [value]
-      }
-      words[words.length - 1] += pieces[0]
+      else if (part.startsWith("$'")) pieces = [part.slice(2, -1).replaceAll('\\n', '\n').replaceAll('\\t', '\t')]
+      else if (part.length > 1 && /^[$`]/.test(part))
+        pieces = splits ? valuesOf(part).flatMap((value) => split(value)) : [valuesOf(part).join(' ')]
+      words[words.length - 1] += pieces[0] ?? ''
       for (const piece of pieces.slice(1)) words.push(piece)
     }
-    return words.filter(Boolean)
+    // Empty quotes are an argument, too.
+    return words.filter((one) => one || /^(""|'')$/.test(word))
   }
 
   /** @param {string} part */
   const inQuotes = (part) => (part[0] === '\\' ? part.slice(1).trim() : valuesOf(part).join(' '))
+  /** @param {string[]} words */
+  const expandAll = (words) => words.flatMap((word) => expand(word))
+  /** @param {string} word */
+  const textOf = (word) => expand(word, false).join(' ')
 
-  /** The index of the command that ends a block. @param {string[][]} commands @param {number} from @param {string} end */
+  /** The index of the command that ends a block. @param {Command[]} commands @param {number} from @param {string} end */
   function endOf(commands, from, end) {
     for (let [at, open] = [from + 1, 1]; at < commands.length && budget-- > 0; at++) {
-      if (end === 'done' && ['for', 'while', 'until'].includes(commands[at][0])) open++
-      if (commands[at][0] === end && --open === 0) return at
+      const [first] = commands[at].words
+      if (end === 'done' ? LOOPS.includes(first) : end === 'esac' && first === 'case') open++
+      if (first === end && --open === 0) return at
     }
     return commands.length
   }
 
-  /** @param {string[][]} commands @param {number} depth */
-  function walk(commands, depth) {
-    for (let at = 0; at < commands.length && depth < DEPTH_MAX && budget > 0; at++) {
-      const words = commands[at]
+  /** @param {Command | undefined} command @param {string} piped */
+  function inputOf(command, piped) {
+    if (!command?.input) return piped
+    const { operator, word } = command.input
+    if (word === undefined || operator === '<<') return UNKNOWN
+    return operator === '<' ? contentsOf(textOf(word)) : textOf(word)
+  }
+
+  /** Returns what the commands print, if they are one pipeline. @param {Command[]} commands */
+  function walk(commands) {
+    let output = UNKNOWN
+    depth++
+    for (let at = 0; at < commands.length && depth <= DEPTH_MAX && budget > 0; at++) {
+      const { words, isPiped } = commands[at]
       budget -= COMMAND_COST + words.join().length
-      const [, assigned, value] = /^(\w+)=(.*)$/s.exec(words[0]) ?? []
-      if (words[1] === '()') {
-        const end = endOf(commands, at, '}')
-        functions.set(words[0], commands.slice(at + 1, end))
-        at = end
-      } else if (words[0] === 'for' && words[2] === 'in') {
-        const end = endOf(commands, at, 'done')
-        const body = commands.slice(at + 1, end)
-        for (const item of expandAll(words.slice(3))) {
-          variables.set(words[1], [item])
-          walk(body, depth + 1)
-        }
-        at = end
-      } else if (words[0] === 'case') at = endOf(commands, at, 'esac')
-      else if (words[0] === 'shift') positional = positional.slice(1)
-      else if (assigned && words[1] === '(') variables.set(assigned, expandAll(words.slice(2)))
-      else if (assigned) {
-        variables.set(assigned, [expand(value, false).join(' ')])
-        if (words.length > 1) walk([words.slice(1)], depth + 1)
-      } else visit(expandAll(words), depth)
+      const piped = isPiped ? output : UNKNOWN
+      const last = words[1] === '()' ? '}' : words[0] === 'case' ? 'esac' : LOOPS.includes(words[0]) && 'done'
+      if (!last) {
+        output = simple(words, inputOf(commands[at], piped))
+        continue
+      }
+      const end = endOf(commands, at, last)
+      const body = commands.slice(at + 1, end)
+      if (last === '}') functions.set(words[0], body)
+      else if (last === 'done') loop(words, body, inputOf(commands[end], piped))
+      else {
+        const outer = isInCase
+        isInCase = true
+        walk(body)
+        isInCase = outer
+      }
+      ;[at, output] = [end, UNKNOWN]
+    }
+    depth--
+    return commands.slice(1).every(({ isPiped }) => isPiped) ? output : UNKNOWN
+  }
+
+  /** @param {string[]} words of its first command @param {Command[]} body @param {string} input */
+  function loop([keyword, ...head], body, input) {
+    /** False when the budget is spent. */
+    const pass = () => (walk(body), (budget -= COMMAND_COST + body.length) > 0)
+    if (head[0]?.startsWith('((')) {
+      simple(head, UNKNOWN)
+      pass()
+    } else if (keyword === 'for' || keyword === 'select') {
+      for (const item of head[1] === 'in' ? expandAll(head.slice(2)) : positional) {
+        assign(head[0], [keyword === 'for' ? item : UNKNOWN])
+        if (!pass()) break
+      }
+    } else if (head.includes('read')) {
+      for (const line of linesOf(input)) {
+        simple(head, line)
+        if (!pass()) break
+      }
+    } else {
+      // The number of passes is not known. A second one shows which commands depend on a counter.
+      const before = assignments
+      simple(head, UNKNOWN)
+      if (pass() && assignments > before) pass()
     }
   }
 
-  /** @param {string[]} words */
-  const expandAll = (words) => words.flatMap((word) => expand(word))
+  /** A command with the assignments before it. @param {string[]} words @param {string} input */
+  function simple(words, input) {
+    budget -= words.join().length
+    if (words[0]?.startsWith('((') || words[0] === 'let') {
+      for (const [name] of words.join(' ').matchAll(/\b\w+(?=\s*(\+\+|--|[-+*/]?=(?!=)))|(?<=\+\+|--)\w+/g))
+        assign(name, [UNKNOWN])
+      return UNKNOWN
+    }
+    /** @type {[string, string[] | undefined][]} */ const outer = []
+    for (const [at, word] of words.entries()) {
+      const [, name, index, adds, value] = ASSIGNMENT.exec(word) ?? []
+      if (!name) {
+        const output = visit(expandAll(words.slice(at)), input)
+        // As in `IFS=: read`, they hold for this command only.
+        for (const [one, values] of outer.reverse()) values ? variables.set(one, values) : variables.delete(one)
+        return output
+      }
+      const old = variables.get(name)
+      const kept = (adds && old) || []
+      budget -= kept.join().length
+      outer.push([name, old])
+      if (words[at + 1] === '(') {
+        assign(name, [...kept, ...expandAll(words.slice(at + 2))])
+        break
+      }
+      assign(name, [index ? UNKNOWN : (kept[0] ?? '') + textOf(value)])
+    }
+    return UNKNOWN
+  }
 
-  /** @param {string[]} words @param {number} depth */
-  function visit(words, depth) {
+  /** Follows the commands of the shell that change variables. @param {string[]} words @param {string} input */
+  function builtin([name, ...rest], input) {
+    const names = rest.filter((word) => /^[A-Za-z_]\w*$/.test(word))
+    const flags = rest.filter((word) => word.startsWith('-')).join('')
+    const lines = /[^-rat]/.test(flags) ? [UNKNOWN] : linesOf(input)
+    if (name === 'shift') positional = positional.slice(Number(rest[0] ?? 1))
+    else if (name === 'set' && rest[0] === '--') positional = rest.slice(1)
+    else if (name === 'unset') for (const one of names) isInCase ? assign(one, []) : variables.delete(one)
+    else if (name === 'getopts') for (const one of [...names, 'OPTARG']) assign(one, [UNKNOWN])
+    else if (name === 'printf' && rest[0] === '-v') assign(rest[1], [UNKNOWN])
+    else if (name === 'mapfile' || name === 'readarray') assign(names[0] ?? 'MAPFILE', lines)
+    else if (name === 'read') {
+      const line = lines[0]?.trim() ?? ''
+      if (flags.includes('a')) return assign(names[0], split(line).filter(Boolean))
+      const fields = split(line, names.length)
+      for (const [at, one] of (names.length > 0 ? names : ['REPLY']).entries())
+        assign(one, [line.includes(UNKNOWN) ? UNKNOWN : (fields[at] ?? '')])
+    }
+  }
+
+  /** Returns what it prints. @param {string[]} words @param {string} input @returns {string} */
+  function visit(words, input) {
+    budget -= input.length + words.length * WORD_COST
+    if (/(^|\/)xargs$/.test(words[0])) {
+      for (const command of xargsCommands(words.slice(1), input))
+        if ((budget -= COMMAND_COST + command.join().length) <= 0) break
+        else if (!/xargs$/.test(command[0])) visit(command, UNKNOWN)
+      return UNKNOWN
+    }
     const shell = words.findIndex((word) => SHELL.test(word))
     const flag = words.findIndex((word, at) => /^-[eilux]*c[eilux]*$/.test(word) && (shell < 0 ? at === 0 : at > shell))
-    if (flag >= 0) return walk(parse(words.slice(flag + 1).join(' ')), depth + 1)
-    found.push(words)
-    const at = shell === 0 || words[0] === '.' || words[0] === 'source' ? 1 : 0
-    const body = functions.get(words[0]) ?? scriptAt(words[at] ?? '')
-    if (!body) return
+    if (flag >= 0 || words[0] === 'eval') return walk(parse(words.slice(Math.max(0, flag) + 1).join(' ')))
+    found[isInCase ? 'inCases' : 'commands'].push(words)
+    builtin(words, input)
+    const isRead = shell === 0 || words[0] === '.' || words[0] === 'source'
+    const at = isRead ? words.findIndex((word, index) => index > 0 && !word.startsWith('-')) : 0
+    const path = words[at] ?? ''
+    const body = functions.get(words[0]) ?? (path.endsWith('.sh') || at > 0 ? parse(contentsOf(path, '')) : undefined)
+    if (!body) return outputOf(words, input, (one) => contentsOf(one))
     const outer = positional
     positional = words.slice(at + 1)
-    walk(body, depth + 1)
+    walk(body)
     positional = outer
+    return UNKNOWN
   }
 
   /** @param {string} path */
-  function scriptAt(path) {
-    if (!path.endsWith('.sh')) return undefined
+  function contentsOf(path, otherwise = UNKNOWN) {
+    if (budget <= 0 || path.includes(UNKNOWN)) return otherwise
     // The working folder of the image is not known.
     const mounted = files.has(path) ? path : files.targets.find((target) => target.endsWith(posix.join('/', path)))
-    const script = mounted && files.read(mounted)
-    budget -= files.targets.length + (script?.length ?? 0)
-    return script ? parse(script) : undefined
+    budget -= COMMAND_COST + files.targets.length
+    try {
+      const text = mounted === undefined ? undefined : files.read(mounted)
+      budget -= text?.length ?? 0
+      return text ?? otherwise
+    } catch (error) {
+      // A large file of data is no mistake.
+      if (path.endsWith('.sh')) throw error
+      budget -= BUDGET / 100
+      return otherwise
+    }
   }
 
-  if (start.length > 0) visit(start, 0)
+  if (start.length > 0) visit(start, UNKNOWN)
   return found
 }
 

@@ -1,10 +1,18 @@
 // The topics that a compose file creates: by a variable of the broker's image, or by the commands of any service.
 import { UNKNOWN, flagValues } from '../compose/shell.js'
+import { changeOf } from './setup-commands.js'
 
 /** @typedef {import('../../../index.js').TopicSpec} TopicSpec */
+/**
+ * service: whose command creates it. commands: those that create and alter it. isVague: some of its settings are unknown
+ * @typedef {TopicSpec & { service?: string, commands?: string[][], isVague?: boolean }} Topic
+ */
 
 /** The flags of `rpk topic create` that have a value. */
 const RPK_FLAG = /^(-[prcX]|--(partitions|replicas|topic-config|brokers|user|password|sasl-mechanism|config|profile))$/
+
+/** Of all topics of one command. A command with more is reported as ignored. */
+const CONFIGS_MAX = 10_000
 
 /** A count that is not given, or not known, is the brokers' default. @param {string} [text] */
 const countOf = (text = '') => (/^\s*[1-9]\d{0,8}\s*$/.test(text) ? Number(text) : -1)
@@ -23,43 +31,73 @@ export function topicsOfVariables(env) {
   })
 }
 
-/** The name of a topic contains UNKNOWN if only running the commands would tell it. @param {string[][]} commands */
-export function topicsOfCommands(commands) {
-  return commands.flatMap((words) => {
-    if (words[0] === 'echo') return []
-    if (words.includes('--create') && words.some((word) => /kafka-topics(\.sh)?$/.test(word) || word === UNKNOWN))
-      return specs(
-        flagValues(words, '--topic').slice(0, 1),
-        words,
-        ['--partitions'],
-        ['--replication-factor'],
-        ['--config'],
-      )
-    const parts = words.flatMap((word) => word.split(/\s+/))
-    const at = parts.findIndex((word, index) => word === 'topic' && parts[index + 1] === 'create')
-    if (at < 0 || (at > 0 && !parts.some((word) => /(^|\/)rpk$/.test(word)))) return []
-    const rest = parts.slice(at + 2)
-    const redirection = rest.findIndex((word) => /^\d?>/.test(word))
-    const names = (redirection < 0 ? rest : rest.slice(0, redirection)).filter(
-      (word, index) => word && !word.startsWith('-') && !RPK_FLAG.test(rest[index - 1] ?? ''),
-    )
-    return specs(names, rest, ['-p', '--partitions'], ['-r', '--replicas'], ['-c', '--topic-config'])
-  })
+/**
+ * Adds the topics that commands create to those of the variables, and applies `kafka-configs --alter` to all of them.
+ * The name of a topic contains UNKNOWN if only running the commands would tell it.
+ * @param {Topic[]} known @param {import('../compose/service.js').Service[]} services @returns {Topic[]}
+ */
+export function withCommands(known, services) {
+  const created = services.flatMap(({ name, commands }) =>
+    commands.flatMap((words) => createdBy(words).map((spec) => ({ ...spec, service: name, commands: [words] }))),
+  )
+  /** @type {Topic[]} */ const topics = [...known, ...created]
+  const firstByName = new Map([...topics].reverse().map((spec) => [spec.topic, spec]))
+  for (const words of services.flatMap(({ commands }) => commands)) {
+    const { name = UNKNOWN, configs = [] } = alteredBy(words) ?? {}
+    const topic = name.includes(UNKNOWN) ? undefined : firstByName.get(name)
+    if (!topic) continue
+    for (const config of configs) (topic.configEntries ??= []).push(config)
+    ;(topic.commands ??= []).push(words)
+  }
+  return topics
 }
+
+/** @param {string[]} words */
+function createdBy(words) {
+  const change = changeOf(words)
+  if (change === 'kafka-topics --create') {
+    // After an empty variable, the next flag follows.
+    const names = flagValues(words, '--topic').filter((name) => !name.startsWith('--'))
+    return specs(names.slice(0, 1), words, ['--partitions'], ['--replication-factor'], ['--config'])
+  }
+  if (change !== 'rpk topic create') return []
+  const parts = words.flatMap((word) => word.split(/\s+/))
+  const rest = parts.slice(parts.indexOf('create') + 1)
+  const names = rest.filter((word, at) => word && !word.startsWith('-') && !RPK_FLAG.test(rest[at - 1] ?? ''))
+  return specs(names, rest, ['-p', '--partitions'], ['-r', '--replicas'], ['-c', '--topic-config'])
+}
+
+/** The topic and its new configs, if the command does nothing else. @param {string[]} words */
+function alteredBy(words) {
+  if (changeOf(words) !== 'kafka-configs --alter' || flagValues(words, '--delete-config').length > 0) return undefined
+  const isTopic = /^topics?$/.test(flagValues(words, '--entity-type').join())
+  const [name] = flagValues(words, isTopic ? '--entity-name' : '--topic')
+  const text = flagValues(words, '--add-config').join()
+  // A list is in brackets, as in cleanup.policy=[compact,delete].
+  const pairs = text.match(/(?:\[[^[\]]*\]|[^,])+/g) ?? []
+  const configs = entriesOf(pairs.map((pair) => pair.trim().replace(/[[\]]/g, '')))
+  return configs.length > 0 && configs.length === pairs.length ? { name, configs } : undefined
+}
+
+/** @param {string[]} pairs NAME=VALUE */
+const entriesOf = (pairs) =>
+  pairs.flatMap((text) => {
+    const [, name, value] = /^([^=]+)=(.*)$/s.exec(text) ?? []
+    return name && !text.includes(UNKNOWN) ? { name, value } : []
+  })
 
 /**
  * @param {string[]} names @param {string[]} words
  * @param {string[]} partitions the flags for these @param {string[]} replicas @param {string[]} configs
- * @returns {TopicSpec[]}
+ * @returns {Topic[]}
  */
 function specs(names, words, partitions, replicas, configs) {
   const shape = {
     numPartitions: countOf(flagValues(words, ...partitions)[0]),
     replicationFactor: countOf(flagValues(words, ...replicas)[0]),
-    configEntries: flagValues(words, ...configs).flatMap((text) => {
-      const [, name, value] = /^([^=]+)=(.*)$/s.exec(text) ?? []
-      return name && !text.includes(UNKNOWN) ? { name, value } : []
-    }),
+    isVague: flagValues(words, ...partitions, ...replicas, ...configs).some((text) => text.includes(UNKNOWN)),
   }
-  return names.map((topic) => ({ topic, ...shape }))
+  const entries = entriesOf(flagValues(words, ...configs))
+  if (names.length * entries.length > CONFIGS_MAX) return []
+  return names.map((topic) => ({ topic, ...shape, configEntries: [...entries] }))
 }

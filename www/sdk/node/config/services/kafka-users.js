@@ -5,9 +5,19 @@ import { UNKNOWN, flagValues } from '../compose/shell.js'
 
 const BITNAMI_JAAS = ['/opt/bitnami/kafka/config/kafka_jaas.conf', '/bitnami/kafka/config/kafka_jaas.conf']
 
+/** @param {Map<string, string>} env */
+const jaasPathIn = (env) =>
+  /-Djava\.security\.auth\.login\.config==?["']?([^\s"']+)/.exec([...env.values()].join(' '))?.[1]
+
+/** The JAAS file that a broker names, if it is neither mounted nor written by a command. @param {import('./kafka.js').Broker} broker */
+export function missingJaas({ env, read, commands }) {
+  const path = jaasPathIn(env)
+  return path && read(path) === undefined && !commands.flat().join().includes('KafkaServer') ? path : undefined
+}
+
 /** A later user replaces an earlier one of the same name. @param {import('./kafka.js').Broker} broker @returns {User[]} */
 export function usersOfBroker({ config, env, read, images, commands }) {
-  const path = /-Djava\.security\.auth\.login\.config==?["']?([^\s"']+)/.exec([...env.values()].join(' '))?.[1]
+  const path = jaasPathIn(env)
   const files = (path ? [path] : BITNAMI_JAAS).map((one) => read(one) ?? '')
   // Some commands write the file.
   const texts = [...files, ...commands.flat().map((word) => word.replaceAll('\\n', '\n'))]

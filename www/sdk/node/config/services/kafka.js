@@ -1,8 +1,9 @@
 // The Kafka brokers of the files, as one cluster.
 import { listenersIn } from '../../ports/kafka/index.js'
+import { checkSecurity } from '../../security/index.js'
 import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
 import { kafkaCertificate } from './certificates.js'
-import { usersOfBroker, usersOfCommands } from './kafka-users.js'
+import { missingJaas, usersOfBroker, usersOfCommands } from './kafka-users.js'
 
 /** @typedef {import('../config-file.js').Config} Config */
 /**
@@ -19,6 +20,7 @@ import { usersOfBroker, usersOfCommands } from './kafka-users.js'
  */
 /** @typedef {(sentence: string) => void} Warn */
 /** @typedef {(name: string, value: string, ofTopic: boolean) => string | undefined} RefusalOf */
+/** countIs: where the number of brokers comes from. @typedef {{ count: number, countIs: string, refusalOf: RefusalOf }} Limits */
 
 /** They make a cluster, but no broker's config. */
 const READ_HERE = /^((kraft\.)?cluster\.id|create\.topics(\.separator)?|advertised\.(host\.name|port)|port)$/
@@ -50,10 +52,10 @@ export function clusterIdIn(brokers, warn) {
 
 /**
  * The configs for `createCluster`. What the brokers would refuse gets a warning, as does what differs between them.
- * @param {Broker[]} brokers @param {{ count: number, overridden: string[], refusalOf: RefusalOf }} cluster
+ * @param {Broker[]} brokers @param {Limits & { overridden: string[] }} cluster
  * @param {Warn} warn @returns {Config[]}
  */
-export function sharedConfigs(brokers, { count, overridden, refusalOf }, warn) {
+export function sharedConfigs(brokers, { count, countIs, overridden, refusalOf }, warn) {
   const hasLogins = brokers.some((broker) => protocolsOf(broker).some((protocol) => protocol !== 'PLAINTEXT'))
   /** @type {Map<string, Config>} */ const shared = new Map()
   /** @type {Set<string>} */ const differing = new Set()
@@ -84,8 +86,7 @@ export function sharedConfigs(brokers, { count, overridden, refusalOf }, warn) {
   if (found.unknown.length > 0) warn(`ignored these unknown configs: ${found.unknown.join(', ')}`)
   if (found.differing.length > 0)
     warn(`the brokers differ in some configs, and all get those of the first: ${found.differing.join(', ')}`)
-  if (found.lowered.length > 0)
-    warn(`these configs are lowered to ${count}, the number of brokers (--brokers): ${found.lowered.join(', ')}`)
+  if (found.lowered.length > 0) warn(`these configs are lowered to ${count}, ${countIs}: ${found.lowered.join(', ')}`)
   return usable
 }
 
@@ -100,8 +101,18 @@ const protocolsOf = ({ config }) => listenersIn(config).map(({ protocol }) => pr
 export function securityIn(brokers, commands, { hasUsers, hasTls }, warn) {
   const withLogin = hasUsers ? [] : brokers.filter((one) => protocolsOf(one).some((it) => it.startsWith('SASL')))
   const users = [...(withLogin.length > 0 ? usersOfCommands(commands) : []), ...withLogin.flatMap(usersOfBroker)]
-  for (const [name] of users.filter(([one]) => one.includes(':')))
-    warn(`ignored the user ${name}, whose name has a colon`)
+  for (const broker of withLogin.filter(missingJaas))
+    warn(
+      `the JAAS file ${missingJaas(broker)} of ${broker.name ?? 'the broker'} is not mounted from a file that exists`,
+    )
+  const named = users.filter(([name, password]) => {
+    try {
+      return checkSecurity({ users: { [name]: password } })
+    } catch (error) {
+      warn(`ignored the user ${name.slice(0, 40)}: ${error.message.replace(/^users: /, '')}`)
+      return false
+    }
+  })
   const mechanisms = withLogin.flatMap(({ config }) =>
     Object.entries(config).flatMap(([name, value]) => (name.endsWith('sasl.enabled.mechanisms') ? value : [])),
   )
@@ -121,6 +132,5 @@ export function securityIn(brokers, commands, { hasUsers, hasTls }, warn) {
     Object.entries(secure.config).some(([name, value]) => /(ssl|tls)\.client\.auth$/.test(name) && value !== 'none')
   )
     warn('client certificates are not checked')
-  const named = users.filter(([name]) => !name.includes(':'))
   return { users: named.length > 0 ? Object.fromEntries(named) : undefined, tls }
 }

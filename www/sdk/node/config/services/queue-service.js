@@ -3,10 +3,15 @@
 /** @typedef {import('../../ports/queues/queue-ports.js').PortName} PortName */
 /** @typedef {import('../../ports/queues/queue-ports.js').Service} Ports */
 /**
+ * ignore: of those that a command declares. A command that fails doesn't stop a broker, so this warns instead.
+ * @typedef {{ path: string, text: string, ignore?: (why: string) => void }} Definitions
+ */
+/**
  * @typedef {Object} QueueService
  * @property {string} name
  * @property {Ports[]} ports the first has the service's main ports. Others have a second port of a kind, or TLS
- * @property {{ path: string, text: string }[]} definitions to load in this order
+ * @property {Definitions[]} definitions to load in this order
+ * @property {boolean} [hasGuest] of a RabbitMQ service: false if it has another default user
  * @property {[port: number, why: string][]} skippedPorts
  * @property {string[]} warnings
  */

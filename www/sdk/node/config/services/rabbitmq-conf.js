@@ -55,5 +55,13 @@ export function rabbitmqSettings({ env, files, images }) {
   return settings
 }
 
+/** A warning for each variable whose file is not at hand. @param {import('../compose/service.js').Service} service */
+export const missingFiles = ({ name, env, files }) =>
+  [...Object.keys(VARIABLES), 'RABBITMQ_CONFIG', 'RABBITMQ_ADVANCED_CONFIG'].flatMap((prefix) => {
+    const path = env.get(`${prefix}_FILE`)
+    const isMissing = path && !['', '.conf', '.config'].some((ending) => files.has(path + ending))
+    return isMissing ? `ignored ${prefix}_FILE of ${name}, whose file is not mounted from a file that exists` : []
+  })
+
 /** @param {string} text after the `=` */
 const valueOf = (text) => /^'([^']*)'/.exec(text)?.[1] ?? text.split('#')[0].trim()

@@ -1,8 +1,11 @@
 // A RabbitMQ service: its ports, its default user and virtual host, and its definitions.
-import { UNKNOWN, flagValues } from '../compose/shell.js'
+import { flagValues } from '../compose/shell.js'
 import { pairIn } from './certificates.js'
 import { portsOf } from './queue-service.js'
-import { rabbitmqSettings } from './rabbitmq-conf.js'
+import { ALL, accountsOf, declaredBy } from './rabbitmq-commands.js'
+import { missingFiles, rabbitmqSettings } from './rabbitmq-conf.js'
+import { definesUser, jsonOf, localDefinitions } from './rabbitmq-definitions.js'
+import { changeOf } from './setup-commands.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./queue-service.js').PortName} PortName */
@@ -38,15 +41,22 @@ const UNSUPPORTED = {
   5552: STREAM,
   15692: "Prometheus's metrics are not supported",
 }
-const ALL = { configure: '.*', write: '.*', read: '.*' }
 
-/** @param {Service} service @param {string[][]} commands of all services @returns {import('./queue-service.js').QueueService} */
-export function rabbitmqService(service, commands) {
+/**
+ * @typedef {Object} Context
+ * @property {Service[]} senders the services whose commands are for this one
+ * @property {import('./setup-commands.js').SetupCommands} setup
+ * @property {boolean} hasUsers `--user` replaces the default user
+ * @property {import('./kafka.js').Warn} warn
+ */
+
+/** @param {Service} service @param {Context} context @returns {import('./queue-service.js').QueueService} */
+export function rabbitmqService(service, context) {
   const { name, files } = service
   const settings = rabbitmqSettings(service)
   const pem = ['certfile', 'keyfile'].map((key) => files.read(settings.get(`ssl_options.${key}`) ?? '/'))
   const tls = pairIn(pem.join('\n'), settings.get('ssl_options.password'))
-  const { ports, skippedPorts, warnings } = rabbitmqPorts(service, settings, tls)
+  const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, tls)
 
   const mounted = definitionPaths(service, settings).flatMap((path) => {
     const text = files.read(path, DEFINITIONS_BYTES_MAX)
@@ -55,15 +65,27 @@ export function rabbitmqService(service, commands) {
   })
   const [user, password] = ['default_user', 'default_pass'].map((key) => settings.get(key) || 'guest')
   const vhost = settings.get('default_vhost') || '/'
-  const isDefined = mounted.some(({ text }) => usersIn(text).includes(user))
   const isGuest = user === 'guest' && password === 'guest'
+  const isStored = isGuest || !context.hasUsers
+  // A data folder may have no guest, so a permission for it comes with the user.
+  const isAdded = isStored && !(isGuest && vhost === '/')
   const own = {
-    users: isGuest ? [] : [{ name: user, password, tags: 'administrator' }],
+    users: isAdded ? [{ name: user, password, tags: 'administrator' }] : [],
     vhosts: vhost === '/' ? [] : [{ name: vhost }],
-    permissions: isGuest && vhost === '/' ? [] : [{ user, vhost, ...ALL }],
+    permissions: isAdded ? [{ user, vhost, ...ALL }] : [],
   }
-  const asFile = (/** @type {Record<string, unknown[]>} */ lists) =>
-    Object.values(lists).flat().length > 0 ? [{ path: name, text: JSON.stringify(lists) }] : []
+  for (const words of service.commands) if (importedBy(words).length > 0) context.setup.mark(words)
+  const ofCommands = definitionsOfCommands(service, isStored ? user : undefined, context)
+  const isDefined = [...mounted, ...ofCommands].some(({ text }) => definesUser(text, user))
+  const fitting = { hosts: service.hosts, ports: amqpPorts, replaced: isStored || isDefined ? undefined : user }
+  const definitions = [...mounted, ...ofCommands].map((file) => ({
+    ...file,
+    text: localDefinitions(file.text, fitting),
+  }))
+
+  warnings.push(...missingFiles(service))
+  if (user !== 'guest' && isStored && !isDefined && !settings.get('default_pass'))
+    warnings.push(`${name} has no password for its default user, so the password is guest`)
 
   const isUsed = (/** @type {string} */ key) =>
     OTHER_KEYS.test(key) || DEFINITIONS_KEYS.includes(key) || PORTS.some(([, pattern]) => pattern.test(key))
@@ -74,7 +96,8 @@ export function rabbitmqService(service, commands) {
   return {
     name,
     ports: ports.map((some) => ({ ...some, users, stompDialect: 'rabbitmq' })),
-    definitions: [...asFile(own), ...mounted, ...asFile(ofRabbitmqctl(commands))],
+    definitions: [...asFile(name, own), ...definitions],
+    hasGuest: user === 'guest',
     skippedPorts,
     warnings,
   }
@@ -104,14 +127,13 @@ function rabbitmqPorts(service, settings, tls) {
     result.ports.push({ [`${kind}Port`]: port, tls })
     result.skippedPorts = result.skippedPorts.filter(([skipped]) => skipped !== (port || inside))
   }
-  return result
+  const amqpPorts = [...served(false), ...secure].flatMap(([port, kind]) => (kind === 'amqp' ? port : []))
+  return { ...result, amqpPorts }
 }
 
 /** @param {Service} service @param {Map<string, string>} settings */
 function definitionPaths({ files, commands }, settings) {
-  const imported = commands.flatMap((words) =>
-    words.some((word) => /rabbitmq(ctl|admin)$/.test(word)) ? flagValues(words, 'import_definitions', 'import') : [],
-  )
+  const imported = commands.flatMap(importedBy)
   const named = [...DEFINITIONS_KEYS.flatMap((key) => settings.get(key)?.replace(/^"|"$/g, '') || []), ...imported]
   // The official image has loaded this file without being told to.
   if (named.length === 0) return ['/etc/rabbitmq/definitions.json'].filter((path) => files.has(path))
@@ -121,36 +143,44 @@ function definitionPaths({ files, commands }, settings) {
   })
 }
 
-/** @param {string} definitions @returns {unknown[]} */
-function usersIn(definitions) {
-  try {
-    return JSON.parse(definitions).users.map((/** @type {{ name: unknown }} */ user) => user.name)
-  } catch {
-    // The queue server says what is wrong with them.
-    return []
-  }
+/** The files of definitions that a command loads. @param {string[]} words */
+const importedBy = (words) =>
+  /^rabbitmq(ctl|admin) .*import/.test(changeOf(words) ?? '')
+    ? flagValues(words, ...(words.includes('--file') ? ['--file'] : ['import_definitions', 'import']))
+    : []
+
+/** @param {string} path @param {Record<string, unknown[]>} lists */
+function asFile(path, lists) {
+  const text = Object.values(lists).flat().length > 0 && jsonOf(lists)
+  return text ? [{ path, text }] : []
 }
 
-/** The users and virtual hosts that `rabbitmqctl` adds, as definitions. @param {string[][]} commands */
-function ofRabbitmqctl(commands) {
-  /** @type {Map<string, { name: string, password: string, tags: string }>} */ const users = new Map()
-  /** @type {{ name: string }[]} */ const vhosts = []
-  const permissions = []
-  for (const words of commands) {
-    const at = words.findIndex((word) => word.endsWith('rabbitmqctl'))
-    if (at < 0 || words.some((word) => word.includes(UNKNOWN))) continue
-    const [action, name, ...rest] = words
-      .slice(at + 1)
-      .filter((word, index, all) => !/^(-|\d?>)/.test(word) && !/^(-[pn]|--vhost|--node)$/.test(all[index - 1] ?? ''))
-    const user = users.get(name)
-    if (action === 'add_user' && rest[0]) users.set(name, { name, password: rest[0], tags: '' })
-    else if (action === 'add_vhost' && name) vhosts.push({ name })
-    else if (action === 'set_user_tags' && user) user.tags = rest.join()
-    else if (action === 'set_permissions' && rest.length >= 3 && (user || name === 'guest')) {
-      const [vhost = '/'] = flagValues(words, '-p', '--vhost')
-      if (vhost !== '/') vhosts.push({ name: vhost })
-      permissions.push({ user: name, vhost, configure: rest[0], write: rest[1], read: rest[2] })
-    }
+/**
+ * @param {Service} service @param {string | undefined} defaultUser @param {Context} context
+ * @returns {import('./queue-service.js').Definitions[]}
+ */
+function definitionsOfCommands(service, defaultUser, { senders, setup, warn }) {
+  const accounts = accountsOf(senders.flatMap(({ commands }) => commands))
+  const used = new Set(accounts.used)
+  /** @param {Service} sender @param {string[]} words @param {string} why */
+  function ignore(sender, words, why) {
+    setup.mark(words, 'none')
+    warn(`ignored the command ${changeOf(words)} of ${sender.name}: ${why}`)
   }
-  return { users: [...users.values()], vhosts, permissions }
+  const all = senders.flatMap((sender) => sender.commands.map((words) => ({ sender, words })))
+  const declared = all.flatMap(({ sender, words }) => {
+    if (used.has(words)) setup.mark(words)
+    if (used.has(words) || (sender === service && importedBy(words).length > 0)) return []
+    const [path] = importedBy(words)
+    const text = path
+      ? sender.files.read(path, DEFINITIONS_BYTES_MAX)
+      : asFile('', declaredBy(words, defaultUser) ?? {})[0]?.text
+    if (text === undefined) return []
+    setup.mark(words)
+    return { path: sender.name, text, ignore: (/** @type {string} */ why) => ignore(sender, words, why) }
+  })
+  const ignoreAccounts = (/** @type {string} */ why) => {
+    for (const { sender, words } of all) if (used.has(words)) ignore(sender, words, why)
+  }
+  return [...asFile(service.name, accounts.lists).map((file) => ({ ...file, ignore: ignoreAccounts })), ...declared]
 }

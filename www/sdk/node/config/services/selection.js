@@ -1,4 +1,5 @@
 // Which services of a compose project start, and why the others don't.
+import { absenceOf } from '../text-files.js'
 import { rolesOf } from './roles.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -36,6 +37,8 @@ export function selectServices(services, profiles, warn) {
     warn(`every broker is in a profile, so the profile ${own[0]} is active. Choose another with --compose-profile`)
     active.add(own[0])
   }
+  const known = new Set(['*', ...services.flatMap((service) => service.profiles)])
+  for (const name of profiles) if (!known.has(name)) warn(`no service is in the profile ${name}`)
 
   /** @type {Map<Service, string>} */ const skipped = new Map()
   for (const service of services) {
@@ -46,7 +49,7 @@ export function selectServices(services, profiles, warn) {
     else if (service.errors.length > 0) throw new Error(`${service.name}: ${service.errors[0]}`)
     else {
       for (const sentence of service.warnings) warn(sentence)
-      for (const path of service.files.missing()) warn(`${service.name} mounts ${path}, which is missing`)
+      for (const path of service.files.missing()) warn(`${service.name} mounts ${path}, which is ${absenceOf(path)}`)
     }
     if (!isActive(service) || service.replicas === 0) roles.delete(service)
   }

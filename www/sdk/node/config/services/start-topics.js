@@ -9,36 +9,50 @@ const PARTITIONS_MAX = 10_000
 
 /**
  * Of topics with the same name, the first counts, as in Kafka.
- * @param {TopicSpec[]} topics
- * @param {{ count: number, taken: string[], refusalOf: import('./kafka.js').RefusalOf }} cluster taken: by `--topic`
+ * @param {import('./kafka-topics.js').Topic[]} topics
+ * @param {import('./kafka.js').Limits & { taken: string[], setup: import('./setup-commands.js').SetupCommands }} cluster
+ *   taken: by `--topic`
  * @param {import('./kafka.js').Warn} warn @returns {TopicSpec[]}
  */
-export function usableTopics(topics, { count, taken, refusalOf }, warn) {
+export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }, warn) {
   // In Kafka's metrics, a dot and an underscore are the same, so such names collide.
   const keyOf = (/** @type {string} */ name) => name.replaceAll('.', '_')
   const names = new Map(taken.map((name) => [keyOf(name), name]))
   /** @type {string[]} */ const lowered = []
-  const usable = topics.flatMap(({ topic, numPartitions = -1, replicationFactor = -1, configEntries = [] }) => {
+  /** @type {Map<string[], import('./setup-commands.js').Applied>} */ const applied = new Map()
+  const usable = topics.flatMap((spec) => {
+    const { topic, numPartitions = -1, replicationFactor = -1, configEntries = [], service, commands = [] } = spec
+    // One command of rpk can create several topics.
+    const mark = (/** @type {import('./setup-commands.js').Applied} */ how) => {
+      for (const words of commands) applied.set(words, (applied.get(words) ?? how) === how ? how : 'some')
+    }
+    const of = service === undefined ? '' : ` of ${service}`
     const other = names.get(keyOf(topic))
     const problem = problemOf(topic, numPartitions) ?? (other && other !== topic && `it collides with ${other}`)
-    if (problem) warn(`ignored the topic '${topic.replaceAll(UNKNOWN, '…').slice(0, 300)}': ${problem}`)
+    const shown = topic.replaceAll(UNKNOWN, '…').slice(0, 300)
+    if (problem) warn(`ignored ${/^…+$/.test(shown) ? 'a topic' : `the topic '${shown}'`}${of}: ${problem}`)
+    mark(problem ? 'none' : 'all')
     if (problem || other) return []
+    if (spec.isVague) {
+      warn(`the topic ${topic}${of} gets defaults for the settings that only running the commands would tell`)
+      mark('some')
+    }
     names.set(keyOf(topic), topic)
     if (replicationFactor > count) lowered.push(topic)
     const entries = [...new Map(configEntries.map(({ name, value }) => [name, String(value)]))].flatMap(
       ([name, value]) => {
         const refusal = refusalOf(name, value, true)
         if (refusal) warn(`ignored a config of the topic ${topic}: ${refusal}`)
+        if (refusal) mark('some')
         const isTooMany = name === 'min.insync.replicas' && Number(value) > count
         return refusal ? [] : { name, value: isTooMany ? String(count) : value }
       },
     )
     return { topic, numPartitions, replicationFactor: Math.min(replicationFactor, count), configEntries: entries }
   })
+  for (const [words, how] of applied) setup.mark(words, how)
   if (lowered.length > 0)
-    warn(
-      `the replicas of these topics are lowered to ${count}, the number of brokers (--brokers): ${lowered.join(', ')}`,
-    )
+    warn(`the replicas of these topics are lowered to ${count}, ${countIs}: ${lowered.join(', ')}`)
   return usable
 }
 

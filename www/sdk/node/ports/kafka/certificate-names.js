@@ -39,6 +39,16 @@ export class CertificateNames {
   }
 }
 
+/**
+ * The host for the URL of a port. With TLS it is one that the certificate names, if that leads to `address`.
+ * @param {string} address @param {{ cert: string }} [tls]
+ * @param {(host: string) => boolean} [admits] for a port that checks the Host header
+ */
+export function hostInUrl(address, tls, admits = () => true) {
+  const host = tls ? new CertificateNames(tls.cert).hostFor(address) : address
+  return admits(host) ? host : address
+}
+
 /** The names of 127.0.0.1 on this machine. DNS is not asked, because its answer can take seconds. */
 function loopbackNames() {
   try {

@@ -3,7 +3,8 @@
 import { X509Certificate } from 'node:crypto'
 import { addressOf } from '../../../base/index.js'
 import { ClientPort } from './client-port.js'
-import { EVERYWHERE } from '../hosts.js'
+import { EVERYWHERE, isLocalName } from '../hosts.js'
+import { hostInUrl } from '../kafka/index.js'
 import { MANAGEMENT_HOST, ManagementPort } from './management-port.js'
 import { Security, checkSecurity } from '../../security/index.js'
 import { StompWsPort } from './stomp-ws-port.js'
@@ -76,7 +77,8 @@ export async function openQueuePorts(server, { host, origins = [], services = []
     const { tls } = checkSecurity(service)
     const expires = tls && Date.parse(new X509Certificate(tls.cert).validTo)
     listeners.push({ protocol: KINDS[name].listener[service.tls ? 1 : 0], host: at, port: bound, expires })
-    const address = addressOf(EVERYWHERE.includes(at) ? '127.0.0.1' : at, bound)
+    const admits = name === 'management' || name === 'stompWs' ? isLocalName : undefined
+    const address = addressOf(hostInUrl(EVERYWHERE.includes(at) ? '127.0.0.1' : at, tls, admits), bound)
     const path = name === 'stompWs' && service.stompDialect === 'rabbitmq' ? '/ws' : ''
     return `${security.scheme(KINDS[name].scheme)}://${address}${path}`
   }

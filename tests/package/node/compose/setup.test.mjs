@@ -1,0 +1,171 @@
+// The commands with which a compose file sets its brokers up: each is applied or named. No cluster starts.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { kcatHint, securityHint } from '../../../../www/sdk/node/cli/hints.js'
+import { kafka, withServices } from './tools.mjs'
+
+const CREATE = 'kafka-topics.sh --bootstrap-server k:9092 --create --topic'
+const APPLIED = 'the setup commands are applied without running them'
+const [IN_PART, NOT_APPLIED] = ['the setup commands are applied only in part', 'the setup commands are not applied']
+const FILES = { 'names.txt': 'a\r\n\r\nb', 'shapes.txt': '# name:partitions\na:2\nb:3\n', 'defs.json': '{"queues":[]}' }
+
+/** The plan for Kafka, RabbitMQ and a service with this script. */
+function withScript(t, script, mq = {}, given = {}) {
+  const init = { image: 'tools', command: ['bash', '-c', script.split('$').join('$$')], volumes: ['.:/in'] }
+  const rabbit = { image: 'rabbitmq', ports: ['5672'], ...mq }
+  const plan = withServices(t, { k: kafka(), mq: rabbit, init }, FILES, given)
+  const topics = plan.shapes.map((shape) => shape.replaceAll(':-1', '')).join(' ')
+  const lists = plan.queueServices[0].definitions.map(({ text }) => JSON.parse(text))
+  return { ...plan, topics, lists, why: plan.skipped[0].why }
+}
+
+test('topics are found through expansions, read, pipes, xargs and mounted lists', (t) => {
+  const SHAPED = `${CREATE} $n --partitions $p`
+  const ALTER = 'kafka-configs --alter --entity-type topics --entity-name a --add-config'
+  for (const [script, expected] of [
+    [`for s in a:2 b:3; do ${CREATE} \${s%%:*} --partitions \${s##*:}; done`, 'a:2 b:3'],
+    [
+      `s=A.b.c; for t in \${s%.*} \${s#*.} \${s%c}x \${s#A}y \${s//./-} \${s/./}z \${s,,} \${s:2:1}; do ${CREATE} $t; done`,
+      'A.b b.c A.b.x .b.cy A-b-c Ab.cz a.b.c b',
+    ],
+    [
+      `for s in a:2 b:3; do IFS=: read -r n p <<< "$s"; ${SHAPED}; done; l="c d"; for t in $l; do ${CREATE} $t; done`,
+      'a:2 b:3 c d',
+    ],
+    [
+      `IFS=, read -ra all <<< "a,b"; all+=(c); for t in "\${all[@]}"; do ${CREATE} $t; done; ${CREATE} x\${all[1]}`,
+      'a b c xb',
+    ],
+    [`for t in old; do ${CREATE} $t; done; while read t; do ${CREATE} $t; done < /in/names.txt`, 'old a b'],
+    [`cat /in/shapes.txt | while IFS=: read -r n p || [ -n "$n" ]; do ${SHAPED} >/dev/null 2>&1; done`, 'a:2 b:3'],
+    [`for t in $(cat /in/names.txt) x$(</in/names.txt); do ${CREATE} $t; done`, 'a b xa'],
+    [`mapfile -t all < /in/names.txt; for t in \${all[@]}; do out=$(${CREATE} $t); done`, 'a b'],
+    [`echo a b | xargs -n1 ${CREATE}`, 'a b'],
+    [`xargs -I {} sh -c '${CREATE} x-{}' < /in/names.txt`, 'x-a x-b'],
+    [`until ${CREATE} a; do sleep 1; done`, 'a'],
+    [
+      `${CREATE} a --config retention.ms=1; ${ALTER} 'retention.ms=2,cleanup.policy=[compact,delete]'`,
+      'a:retention.ms=2:cleanup.policy=compact,delete',
+    ],
+  ]) {
+    const { topics, warnings, why } = withScript(t, script)
+    assert.deepEqual([topics, warnings, why], [expected, [], APPLIED], script)
+  }
+})
+
+test('a variable that only running would tell does not keep its old value', (t) => {
+  const changes = [
+    'read t',
+    'unset t',
+    't=$(date)',
+    't=`date`',
+    'printf -v t %s x',
+    'mapfile t',
+    '((t++))',
+    'let t=t+1',
+  ]
+  for (const script of [
+    ...changes.map((change) => `${change}; ${CREATE} $t`),
+    `case $1 in x) t=b;; esac; ${CREATE} $t`,
+    `ls | while read t; do ${CREATE} $t; done`,
+    `while read t; do ${CREATE} $t; done < /missing`,
+    `for ((t=0; t<3; t++)); do ${CREATE} $t; done`,
+    `while true; do ${CREATE} $t; t=$((t+1)); done`,
+    `ls | xargs -n1 ${CREATE}`,
+    `${CREATE} \${t%[0-9]}`,
+  ]) {
+    const { topics, warnings, why } = withScript(t, `t=a; ${CREATE} $t; ${script}`)
+    const warning = "ignored a topic of init: only running the file's commands would tell its name. Use --topic"
+    assert.deepEqual([topics, warnings, why], ['a', [warning], IN_PART], script)
+  }
+  const vague = withScript(t, `${CREATE} a --partitions $(nproc)`)
+  assert.deepEqual([vague.topics, vague.why], ['a', IN_PART])
+  assert.match(vague.warnings.join(), /^the topic a of init gets defaults/)
+})
+
+test('a command that would change a broker and is not applied is named, without its arguments', (t) => {
+  for (const [script, name] of [
+    ['kafka-acls.sh --add --allow-principal User:secret', 'kafka-acls --add'],
+    ['kafka-configs --alter --topic missing --add-config retention.ms=1', 'kafka-configs --alter'],
+    ["kafka-configs --alter --user u --add-config 'SCRAM-SHA-256=[password=secret]'", 'kafka-configs --alter'],
+    ['kafka-topics --delete --topic a', 'kafka-topics --delete'],
+    ['echo secret | /opt/bin/kafka-console-producer.sh --topic a', 'kafka-console-producer'],
+    ['kcat -b k -P -t a', 'kcat -P'],
+    ['rpk cluster config set a secret', 'rpk config set'],
+    ['rabbitmqctl change_password u secret', 'rabbitmqctl change_password'],
+    ['rabbitmqctl set_policy p . {secret', 'rabbitmqctl set_policy'],
+    ['rabbitmqadmin -p secret declare queue name=$(date)', 'rabbitmqadmin declare queue'],
+    ['rabbitmqadmin publish payload=secret', 'rabbitmqadmin publish'],
+    ['rabbitmq-plugins enable rabbitmq_mqtt', 'rabbitmq-plugins enable'],
+    ['curl -u a:secret -X PUT http://mq:15672/api/queues/%2F/a', 'curl /api/queues'],
+    ['artemis queue create --name a --password secret', 'artemis queue create'],
+  ]) {
+    const { warnings, why } = withScript(t, script)
+    assert.deepEqual([warnings, why], [[`ignored these commands of init: ${name}`], NOT_APPLIED], script)
+  }
+  const reading = `kafka-topics --list; echo ${CREATE} a; rabbitmqctl await_startup; rabbitmq-plugins enable rabbitmq_stomp`
+  const { warnings, why } = withScript(t, `${reading}; curl http://mq:15672/api/queues`)
+  assert.deepEqual([warnings, why], [[], 'not a broker'])
+})
+
+test("RabbitMQ's tools become definitions", (t) => {
+  const vhost = '/'
+  for (const [script, expected] of /** @type {[string, object][]} */ ([
+    [
+      `rabbitmqadmin -H $HOST -V v declare queue name=q durable=false 'arguments={"x-max-length":1}'`,
+      { queues: [{ vhost: 'v', name: 'q', durable: false, arguments: { 'x-max-length': 1 } }] },
+    ],
+    ['rabbitmqadmin queues declare --name q --type quorum', { queues: [{ vhost, name: 'q', type: 'quorum' }] }],
+    ['rabbitmqadmin declare exchange name=e type=topic', { exchanges: [{ vhost, name: 'e', type: 'topic' }] }],
+    [
+      'rabbitmqadmin declare binding source=e destination=q routing_key="a.#"',
+      { bindings: [{ vhost, source: 'e', destination: 'q', destination_type: 'queue', routing_key: 'a.#' }] },
+    ],
+    [
+      `rabbitmqctl set_policy --apply-to queues p "" '{"max-length":1}' --priority 2`,
+      {
+        policies: [
+          { vhost, name: 'p', pattern: '', definition: { 'max-length': 1 }, priority: 2, 'apply-to': 'queues' },
+        ],
+      },
+    ],
+    ['rabbitmqadmin import /in/defs.json', { queues: [] }],
+  ])) {
+    const { lists, warnings, why } = withScript(t, script)
+    assert.deepEqual([lists, warnings, why], [[expected], [], APPLIED], script)
+  }
+})
+
+test('a shovel that names its own service is local, also after --user has replaced its login', (t) => {
+  const names = { hostname: 'host', container_name: '${UNSET}box', networks: { n: { aliases: ['Alias'] } } }
+  const mq = { ...names, environment: { RABBITMQ_DEFAULT_USER: 'app', RABBITMQ_DEFAULT_PASS: 'p' } }
+  for (const [uri, expected = uri, hasUsers = false] of /** @type {[string, string?, boolean?][]} */ ([
+    ['amqp://app:p@mq:5672/v', 'amqp://app:p@localhost/v'],
+    ...['host', 'box', 'alias:5672'].map((host) => [`amqp://${host}`, 'amqp://localhost']),
+    ['amqp://mq:5673'],
+    ['amqp://elsewhere'],
+    ['amqp://app:p@mq/v', 'amqp:///v', true],
+  ])) {
+    const script = `rabbitmqctl set_parameter shovel s '${JSON.stringify({ 'src-uri': uri, 'dest-uri': [uri] })}'`
+    const { lists, warnings } = withScript(t, script, mq, { hasUsers })
+    assert.deepEqual(
+      [lists.at(-1).parameters[0].value, warnings],
+      [{ 'src-uri': expected, 'dest-uri': [expected] }, []],
+    )
+    assert.equal(JSON.stringify(lists).includes('"app"'), !hasUsers)
+  }
+})
+
+test('the hints at the end of the start are true for the ports and topics', () => {
+  const addresses = Object.assign(['b:1'], { listeners: {}, protocols: /** @type {const} */ ({ A: 'PLAINTEXT' }) })
+  const closed = { 'auto.create.topics.enable': 'false' }
+  const compacted = { topic: 'users', configEntries: [{ name: 'cleanup.policy', value: 'compact' }] }
+  assert.match(kcatHint(addresses, {}, []), /-P -t greetings\n/)
+  assert.match(kcatHint(addresses, closed, [compacted, { topic: 'orders' }]), /-P -t orders\n/)
+  assert.equal(kcatHint(addresses, closed, [compacted]), '')
+  const secure = { tls: true, users: true }
+  assert.deepEqual(
+    [[{}], [secure], [{}, secure]].map((ports) => securityHint(ports).split(':')[0]),
+    ['', 'Clients need TLS and a login', 'Some ports need TLS or a login'],
+  )
+})

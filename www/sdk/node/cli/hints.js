@@ -1,0 +1,30 @@
+// What `npx tabmq` prints after `ready`.
+
+/**
+ * The commands to try on the first listener, if they would work.
+ * @param {import('../../index.js').Addresses | undefined} addresses @param {Record<string, unknown>} config of the brokers
+ * @param {import('../../index.js').TopicSpec[]} topics that exist from the start
+ */
+export function kcatHint(addresses, config, topics) {
+  // A compacted topic refuses a record without a key.
+  const takesAny = topics.find(
+    ({ configEntries = [] }) => !configEntries.some(({ value }) => /compact/.test(String(value))),
+  )
+  const topic = /^\s*false\s*$/i.test(String(config['auto.create.topics.enable'])) ? takesAny?.topic : 'greetings'
+  if (!topic || !addresses || Object.values(addresses.protocols ?? {})[0] !== 'PLAINTEXT') return ''
+  return `Try it with kcat, in another terminal:
+    echo hello | kcat -b ${addresses[0]} -P -t ${topic}
+    kcat -b ${addresses[0]} -C -t ${topic} -e
+`
+}
+
+/** Says what clients need, as a whole line or none. @param {{ tls?: unknown, users?: unknown }[]} ports that are open */
+export function securityHint(ports) {
+  const needsOf = (/** @type {typeof ports} */ some) =>
+    [some.some(({ tls }) => tls) && 'TLS', some.some(({ users }) => users) && 'a login'].filter(Boolean)
+  const needs = needsOf(ports)
+  if (needs.length === 0) return ''
+  const isForAll = ports.every((port) => needsOf([port]).length === needs.length)
+  const sentence = isForAll ? `Clients need ${needs.join(' and ')}` : `Some ports need ${needs.join(' or ')}`
+  return `${sentence}: see LOGINS.md in the package.\n`
+}

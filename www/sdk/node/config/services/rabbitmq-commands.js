@@ -1,0 +1,105 @@
+// The commands of `rabbitmqctl` and `rabbitmqadmin`, as definitions.
+import { UNKNOWN, flagValues } from '../compose/shell.js'
+import { changeOf } from './setup-commands.js'
+
+/** @typedef {Record<string, object[]>} Lists of definitions */
+
+export const ALL = { configure: '.*', write: '.*', read: '.*' }
+/** What `rabbitmqadmin declare` makes: the list of the definitions, and the fields. @type {Record<string, string[]>} */
+const DECLARED = {
+  queue: ['queues', 'name', 'durable', 'auto_delete', 'arguments', 'type', 'queue_type'],
+  exchange: ['exchanges', 'name', 'type', 'durable', 'auto_delete', 'internal', 'arguments'],
+  binding: ['bindings', 'source', 'destination', 'destination_type', 'routing_key', 'arguments'],
+  policy: ['policies', 'name', 'pattern', 'definition', 'priority', 'apply-to'],
+  vhost: ['vhosts', 'name'],
+  user: ['users', 'name', 'password', 'tags'],
+  permission: ['permissions', 'vhost', 'user', 'configure', 'write', 'read'],
+}
+const IN_JSON = ['durable', 'auto_delete', 'internal', 'arguments', 'definition', 'priority']
+
+/** The subcommand of `rabbitmqctl` and its arguments, if all are known. @param {string[]} words */
+function ctlArguments(words) {
+  if (!changeOf(words)?.startsWith('rabbitmqctl')) return []
+  const takesValue = /^(-[pnt]|--(vhost|node|timeout|priority|apply-to))$/
+  const rest = words.slice(words.findIndex((word) => word.endsWith('rabbitmqctl')) + 1)
+  const isKnown = rest.every((word, at) => !word.includes(UNKNOWN) || /^(-n|--node)$/.test(rest[at - 1]))
+  return isKnown ? rest.filter((word, at) => !word.startsWith('-') && !takesValue.test(rest[at - 1] ?? '')) : []
+}
+
+/** The users and virtual hosts that `rabbitmqctl` adds, and the commands that do so. @param {string[][]} commands */
+export function accountsOf(commands) {
+  /** @type {Map<string, { name: string, password: string, tags: string }>} */ const users = new Map()
+  /** @type {{ name: string }[]} */ const vhosts = []
+  /** @type {object[]} */ const permissions = []
+  const used = commands.filter((words) => {
+    const [action, name, ...rest] = ctlArguments(words)
+    const user = users.get(name)
+    if (action === 'add_user' && rest[0]) users.set(name, { name, password: rest[0], tags: '' })
+    else if (action === 'add_vhost' && name) vhosts.push({ name })
+    else if (action === 'set_user_tags' && user) user.tags = rest.join()
+    else if (action === 'set_permissions' && rest.length >= 3 && user) {
+      const [vhost = '/'] = flagValues(words, '-p', '--vhost')
+      if (vhost !== '/') vhosts.push({ name: vhost })
+      permissions.push({ user: name, vhost, configure: rest[0], write: rest[1], read: rest[2] })
+    } else return false
+    return true
+  })
+  return { lists: { users: [...users.values()], vhosts, permissions }, used }
+}
+
+/**
+ * What any other command declares.
+ * @param {string[]} words @param {string} [defaultUser] if it is stored @returns {Lists | undefined}
+ */
+export function declaredBy(words, defaultUser) {
+  try {
+    return changeOf(words)?.startsWith('rabbitmqadmin') ? ofAdmin(words, defaultUser) : ofCtl(words)
+  } catch {
+    // Its JSON is wrong, so it counts among the commands that are ignored.
+    return undefined
+  }
+}
+
+/** @param {string[]} words @returns {Lists | undefined} */
+function ofCtl(words) {
+  const [action, name, ...rest] = ctlArguments(words)
+  const [vhost = '/'] = flagValues(words, '-p', '--vhost')
+  if (action === 'set_permissions' && rest.length >= 3)
+    return { permissions: [{ user: name, vhost, configure: rest[0], write: rest[1], read: rest[2] }] }
+  if (action === 'set_parameter')
+    return { parameters: [{ vhost, component: name, name: rest[0], value: JSON.parse(rest[1]) }] }
+  if (action !== 'set_policy') return undefined
+  const [[priority = 0], [applyTo = 'all']] = ['--priority', '--apply-to'].map((flag) => flagValues(words, flag))
+  const policy = { vhost, name, pattern: rest[0], definition: JSON.parse(rest[1]) }
+  return { policies: [{ ...policy, priority: Number(priority), 'apply-to': applyTo }] }
+}
+
+/** Version 1 has `name=jobs`, and version 2 has `--name jobs`. @param {string[]} words @param {string} [defaultUser] */
+function ofAdmin(words, defaultUser) {
+  const subcommand = changeOf(words)?.split(' ').slice(1) ?? []
+  const isNamed = (/** @type {string} */ kind) => subcommand.includes(kind) || subcommand.includes(DECLARED[kind][0])
+  const kind = Object.keys(DECLARED).find(isNamed)
+  if (!kind || !subcommand.includes('declare')) return undefined
+  const [list, ...fields] = DECLARED[kind]
+  const rest = words.slice(words.indexOf('declare') + 1)
+  /** @type {Record<string, unknown>} */ const item = { vhost: flagValues(words, '-V', '--vhost')[0] ?? '/' }
+  for (const field of fields) {
+    const pair = rest.find((word) => word.startsWith(`${field}=`))
+    const value = pair?.slice(field.length + 1) ?? flagValues(rest, `--${field.replace('_', '-')}`)[0]
+    if (value === undefined) continue
+    item[field.replace('queue_', '')] = IN_JSON.includes(field)
+      ? JSON.parse(value.replace(/^True$/, 'true').replace(/^False$/, 'false'))
+      : value
+  }
+  // A word that is not known may be a further field.
+  const isFlagValue = (/** @type {number} */ at) => rest[at - 1]?.startsWith('-')
+  if (Object.values(item).join().includes(UNKNOWN) || rest.some((word, at) => word === UNKNOWN && !isFlagValue(at)))
+    return undefined
+  const defaults = { binding: { destination_type: 'queue' }, exchange: { type: 'direct' }, user: { tags: '' } }[kind]
+  // RabbitMQ gives a new virtual host to the user who adds it.
+  const isOwn = kind === 'vhost' && (flagValues(words, '-u', '--username')[0] ?? 'guest') === defaultUser
+  return {
+    [list]: [{ ...defaults, ...item }],
+    ...(isOwn && { permissions: [{ user: defaultUser, vhost: item.name, ...ALL }] }),
+  }
+}

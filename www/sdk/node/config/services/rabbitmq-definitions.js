@@ -1,0 +1,62 @@
+// Fits the definitions of a RabbitMQ service to a server that is not in its container.
+
+/** @typedef {{ name?: unknown, user?: unknown, component?: unknown, value?: Record<string, unknown> }} Item */
+
+const URI = /^(amqps?:\/\/)(?:([^/?]*)@)?([^/?:@]+)(?::(\d+))?([/?].*)?$/is
+
+/** Undefined if they are not JSON, which the queue server reports. @param {string} text @returns {Record<string, unknown> | undefined} */
+function parsed(text) {
+  try {
+    return Object(JSON.parse(text))
+  } catch {
+    return undefined
+  }
+}
+
+/** Undefined if they are nested too deeply, which the queue server reports too. @param {object} definitions */
+export function jsonOf(definitions) {
+  try {
+    return JSON.stringify(definitions)
+  } catch {
+    return undefined
+  }
+}
+
+/** @param {Record<string, unknown> | undefined} definitions @param {string} list @returns {Item[]} */
+const itemsOf = (definitions, list) => (Array.isArray(definitions?.[list]) ? definitions[list].map(Object) : [])
+
+/** @param {string} text @param {string} user */
+export const definesUser = (text, user) => itemsOf(parsed(text), 'users').some(({ name }) => name === user)
+
+/** True if they define the user, or give it a permission. @param {string} text @param {string} user */
+export const needsUser = (text, user) =>
+  definesUser(text, user) || itemsOf(parsed(text), 'permissions').some((item) => item.user === user)
+
+/**
+ * Makes the shovels local that name the service itself, and removes what needs a default user who is not created.
+ * @param {string} text
+ * @param {{ hosts: string[], ports: number[], replaced?: string }} service ports: for AMQP, in the container.
+ *   replaced: the default user, if `--user` takes its place
+ */
+export function localDefinitions(text, { hosts, ports, replaced }) {
+  const definitions = parsed(text)
+  if (!definitions) return text
+  const before = jsonOf(definitions)
+  const own = new Set([...hosts, 'localhost', '127.0.0.1'].map((host) => host.toLowerCase()))
+
+  /** @param {unknown} uri @returns {unknown} */
+  function local(uri) {
+    const [, scheme, login, host, port, rest = ''] = (typeof uri === 'string' && URI.exec(uri)) || []
+    if (!host || !own.has(host.toLowerCase()) || (port && !ports.includes(Number(port)))) return uri
+    if (replaced !== undefined && login?.split(':')[0] === encodeURIComponent(replaced)) return scheme + rest
+    return `${scheme}${login === undefined ? '' : `${login}@`}localhost${rest}`
+  }
+
+  for (const { component, value } of itemsOf(definitions, 'parameters'))
+    for (const key of component === 'shovel' ? ['src-uri', 'dest-uri'] : [])
+      if (value?.[key]) value[key] = Array.isArray(value[key]) ? value[key].map(local) : local(value[key])
+  if (replaced !== undefined && Array.isArray(definitions.permissions))
+    definitions.permissions = definitions.permissions.filter((item) => item?.user !== replaced)
+  const after = jsonOf(definitions)
+  return after === before ? text : (after ?? text)
+}
