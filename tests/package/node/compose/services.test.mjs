@@ -150,6 +150,11 @@ test('topics come from variables, and from commands that are only read', (t) => 
       /^ignored these commands of init: kafka-topics --create$/,
     ],
     [{ command: ['sh', '-c', 'f() { f; f; f; f; }; f'] }, []],
+    [
+      { command: ['sh', '-c', `${CREATE} --topic a; f() { f; f; f; f; f; f; f; f; }; f`] },
+      ['a:-1:-1'],
+      /^init runs too many commands/,
+    ],
   ])) {
     const plan = withServices(t, { k: kafka(), init: { image: CP, ...init } }, files)
     assert.deepEqual(plan.shapes, shapes, JSON.stringify(init))

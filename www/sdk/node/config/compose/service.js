@@ -77,6 +77,8 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
   const first = attempt(() => publishedPorts(ports, 0))
   if (first?.wrong) warnings.push(`${name} has ports that are not [HOST:]CONTAINER, which are ignored`)
   const replicas = scalarOf(mappingOf(keys.deploy).replicas ?? keys.scale)
+  const { isCut, ...script } = attempt(() => commandsOf(start, env, files)) ?? { commands: [], inCases: [] }
+  if (isCut) warnings.push(`${name} runs too many commands, so only the first ones are read`)
   const aliases = Object.values(mappingOf(keys.networks)).flatMap((network) => listOf(mappingOf(network).aliases))
   return {
     name,
@@ -84,7 +86,7 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     images: [scalarOf(keys.image), built?.image ?? ''].map(withoutTag).filter(Boolean),
     env,
     files,
-    ...(attempt(() => commandsOf(start, env, files)) ?? { commands: [], inCases: [] }),
+    ...script,
     published: (replica = 0) =>
       keys.network_mode === 'host'
         ? undefined

@@ -25,7 +25,8 @@ const LOOPS = ['for', 'select', 'while', 'until']
 /**
  * @param {string[]} start the container's entrypoint and command
  * @param {Map<string, string>} env @param {import('./mounts.js').ContainerFiles} files
- * @returns {{ commands: string[][], inCases: string[][] }} the words of each command. inCases: of those that may not run
+ * @returns {{ commands: string[][], inCases: string[][], isCut?: boolean }} the words of each command. inCases: of those
+ *   that may not run. isCut: there are too many to read them all
  */
 export function commandsOf(start, env, files) {
   /** @type {ReturnType<typeof commandsOf>} */ const found = { commands: [], inCases: [] }
@@ -269,7 +270,7 @@ export function commandsOf(start, env, files) {
   }
 
   if (start.length > 0) visit(start, UNKNOWN)
-  return found
+  return { ...found, isCut: budget <= 0 }
 }
 
 /** The values of a flag, as `--flag VALUE` or `--flag=VALUE`. @param {string[]} words @param {string[]} names */
