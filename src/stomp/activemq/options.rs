@@ -3,7 +3,6 @@
 use bytes::Bytes;
 use tabmq_jms::Error;
 
-use super::message;
 use crate::frame::{Frame, HEADERS_MAX};
 
 /// The options that work on SUBSCRIBE, each with the header that means the same.
@@ -52,10 +51,10 @@ pub(super) fn with_headers(frame: &Frame, has_prefix: fn(&str) -> bool) -> Resul
     let mut frame = frame.clone();
     for (name, value) in options(&frame.text("destination").unwrap_or_default(), has_prefix) {
         if let Some(header) = header_of(name).filter(|header| frame.header(header).is_none()) {
+            let text = String::from_utf8_lossy(&value);
             if matches!(name, "consumer.prefetchSize" | "consumer.priority")
-                && message::number(header, &value).is_err()
+                && text.trim_ascii().parse::<i64>().is_err()
             {
-                let text = String::from_utf8_lossy(&value);
                 return Err(Error::new(format!(
                     "The destination option {name} must be a whole number, not '{text}'"
                 )));
