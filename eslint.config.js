@@ -39,6 +39,7 @@ const SDK_LAYERS = [
   'salvage',
   'tabs',
   'amqp',
+  'migrate',
   'kafkajs',
   'embed',
   'node',

@@ -1,0 +1,63 @@
+// The shape that all steps of a migration have. migrate.js makes every plan before the first step runs.
+
+/**
+ * @typedef {import('../index.js').MigrationItem} Item
+ * @typedef {import('../index.js').MigrationConflict} Conflict
+ * @typedef {import('../index.js').MissingPermission} MissingPermission
+ * @typedef {import('../index.js').MigrationOmission} Omission
+ * @typedef {import('../kafka/kafka.js').Kafka} Kafka
+ */
+
+/**
+ * What `openSource` resolves with.
+ * @typedef {Object} Source
+ * @property {Kafka} kafka
+ * @property {string} id the same in each run on the same data
+ * @property {(topic: string) => string | Promise<string>} topicId likewise
+ * @property {boolean} isLive
+ * @property {import('../index.js').Cluster} [cluster] only if it is private and temporary, and may be written to
+ * @property {string} description
+ * @property {string[]} warnings
+ * @property {() => Promise<void>} close
+ */
+
+/**
+ * The topics of the Kafka target, as later steps need them.
+ * @typedef {Object} MovedTopics
+ * @property {Set<string>} names the topics that this migration moves
+ * @property {number} replicationFactor for a new topic on the target
+ * @property {(topic: string, partition: number, offsets: number[]) => Promise<number[]>} translate the target's offsets
+ *   of the same records. Only for `run` and `verify`.
+ */
+
+/**
+ * What a `plan…` function takes. It only reads.
+ * @template Target the `Kafka`, or the URL of RabbitMQ
+ * @typedef {Object} Context
+ * @property {Source} source
+ * @property {Target} target
+ * @property {MovedTopics} topics without a Kafka target, it has no names
+ * @property {{ allowLoss: boolean, dryRun: boolean, ca?: string | undefined, managementUrl?: string | undefined }} options
+ * @property {AbortSignal} signal also ends `run` and `verify`
+ * @property {import('../kafka/common/logger.js').Logger} log the report gets its warnings
+ */
+
+/**
+ * `done` and `of` count the work of the whole step in this run, in the step's unit: records, messages or groups.
+ * @typedef {{ onProgress: (progress: { name?: string, done: number, of: number }) => void }} Watching
+ */
+
+/**
+ * @typedef {Object} Step
+ * @property {Item[]} items
+ * @property {Conflict[]} conflicts
+ * @property {MissingPermission[]} missingPermissions
+ * @property {Omission[]} leftOut
+ * @property {string[]} warnings
+ * @property {(watching: Watching) => Promise<Partial<import('../index.js').MigrationCounts> | void>} run resolves with
+ *   what this run has written
+ * @property {(watching: Watching) => Promise<void>} verify rejects with the difference that it has found
+ * @property {() => Promise<void>} [close] always called, also after a dry run or a failure
+ */
+
+export {}
