@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs a program of tests/clients/kafka/java with Kafka's classes: kafka-tools.sh [Tools.java [ARGUMENT...]]. Tools.java, which runs Kafka's
-# command line tools, describes its input and output; Broker.java runs a broker. The first run downloads the jars.
+# command line tools, describes its input and output; Broker.java runs a broker, and Managed.java a cluster with ACLs.
+# The first run downloads the jars.
 # KAFKA_VERSION chooses another release of Kafka; Broker.java runs with each from 3.0 on.
 # Without Java (JDK 17 or later), Maven or network it prints only SKIPPED, and succeeds.
 set -euo pipefail

@@ -9,6 +9,8 @@ import { connectKafka } from '../../dist/sdk/node.js'
 import { certificate } from './certificates.mjs'
 import { defer, freePorts, fromRoot } from './node.mjs'
 
+export { startManagedKafka } from './managed-kafka.mjs'
+
 export const SCRIPT = fromRoot('scripts/kafka-tools.sh')
 const SECURITY = 'org.apache.kafka.common.security'
 
