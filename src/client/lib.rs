@@ -34,7 +34,7 @@ use tabmq_protocol::{ApiKey, ErrorCode};
 
 pub use admin::{
     Admin, AdminCall, AdminReply, ConfigChange, HangingTransaction, NewPartitions, NewReplicas, NewTopic,
-    TransactionFilter,
+    Resource, TransactionFilter,
 };
 pub use assignor::{Assignor, Strategy};
 pub use broker_watch::BrokerWatch;

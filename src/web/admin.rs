@@ -7,7 +7,7 @@ use serde::Serialize;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use tabmq_client::{Admin, AdminCall, HangingTransaction, NewTopic, TransactionFilter};
+use tabmq_client::{Admin, AdminCall, HangingTransaction, NewTopic, Resource, TransactionFilter};
 
 use super::args::{FromJs, Misfit, field};
 use super::client::{Engine, ms};
@@ -29,7 +29,14 @@ impl AdminHost {
 
     /// Makes a call. `args`: `{ call: name, ... }`.
     pub async fn call(&self, args: JsValue) -> Result<JsValue, JsValue> {
-        let reply = Rc::clone(&self.engine).call(AdminCall::from_js(&args)?).await?;
+        let engine = Rc::clone(&self.engine);
+        let reply = match field::<String>(&args, "call")?.as_str() {
+            "authorizedOperations" => {
+                let resource = Resource::from_js(&args)?;
+                engine.call_with(|admin, now, id| admin.authorized_operations(now, id, resource)).await?
+            }
+            _ => engine.call(AdminCall::from_js(&args)?).await?,
+        };
         let plain = serde_wasm_bindgen::Serializer::json_compatible();
         Ok(reply.serialize(&plain)?)
     }
@@ -139,6 +146,19 @@ impl FromJs for AdminCall {
             },
             "close" => AdminCall::Close,
             _ => return Err(Misfit::new(format!("there is no call `{call}`"))),
+        })
+    }
+}
+
+/// `{ type, name }`.
+impl FromJs for Resource {
+    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+        Ok(match field::<String>(value, "type")?.as_str() {
+            "topic" => Resource::Topic(field(value, "name")?),
+            "group" => Resource::Group(field(value, "name")?),
+            "transactionalId" => Resource::TransactionalId(field(value, "name")?),
+            "cluster" => Resource::Cluster,
+            other => return Err(Misfit::new(format!("there is no resource type `{other}`"))),
         })
     }
 }

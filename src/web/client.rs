@@ -116,6 +116,14 @@ impl<C: Client + 'static> Engine<C> {
     }
 
     pub(super) async fn call(self: Rc<Self>, call: C::Call) -> Result<C::Reply, JsValue> {
+        self.call_with(|machine, now, id| machine.take(now, ClientInput::Call(id, call))).await
+    }
+
+    /// As `call`, for a call that `start` begins with a method of the client.
+    pub(super) async fn call_with(
+        self: Rc<Self>,
+        start: impl FnOnce(&mut C, Instant, CallId),
+    ) -> Result<C::Reply, JsValue> {
         if let Some(reason) = self.ended.borrow().clone() {
             return Err(error_object(&ClientError::new(FailureKind::Closed, reason)));
         }
@@ -123,7 +131,10 @@ impl<C: Client + 'static> Engine<C> {
         self.next_call.set(id.0 - 1);
         let (sender, receiver) = oneshot::channel();
         self.callers.borrow_mut().push_back((id, sender));
-        self.give(ClientInput::Call(id, call));
+        let now = clock::now();
+        start(&mut self.machine.borrow_mut(), now, id);
+        self.machine.borrow_mut().turn(now);
+        self.carry_out();
         match receiver.await {
             Ok(result) => result.map_err(|error| error_object(&error)),
             Err(_) => Err(JsValue::from_str("the client is gone")),

@@ -2,6 +2,7 @@
 
 mod answers;
 mod calls;
+mod permissions;
 mod requests;
 
 use tabmq_base::coded;
@@ -20,6 +21,7 @@ use super::{
 };
 use answers::conclude;
 pub use calls::*;
+pub use permissions::Resource;
 use requests::{follow_up, request, version_max};
 
 /// A broker may replay a new topic's records a little after the controller.
@@ -53,6 +55,26 @@ struct Task {
     /// The broker for the next attempt, after another one has refused a call that is not its own.
     redirect: Option<BrokerId>,
     last_error: Option<ClientError>,
+    /// True if the task asks for the permissions on the resource that `call` describes.
+    is_probe: bool,
+}
+
+impl Task {
+    fn target(&self) -> Target {
+        match (self.redirect, &self.call) {
+            (Some(broker), _) => Target::Broker(broker),
+            (None, AdminCall::DescribeTransaction(_)) if self.is_probe => Target::Any,
+            (None, call) => target(call),
+        }
+    }
+
+    /// The request to a broker that leads these partitions, and its newest version to use.
+    fn request(&self, partitions: Option<&[i32]>) -> (Request, i16) {
+        match self.is_probe {
+            true => permissions::probe(&self.call),
+            false => (request(&self.call, partitions), version_max(&self.call)),
+        }
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -156,6 +178,15 @@ impl Admin {
         }
     }
 
+    /// Starts a call that asks what this client may do with a resource. Its reply is `Names`, with Kafka's names of the
+    /// operations, or `Done` if the broker does not tell.
+    pub fn authorized_operations(&mut self, now: Instant, id: CallId, resource: Resource) {
+        self.take(now, ClientInput::Call(id, resource.into_call()));
+        if let Some(task) = self.tasks.get_mut(&id) {
+            task.is_probe = true;
+        }
+    }
+
     fn call(&mut self, now: Instant, id: CallId, call: AdminCall) {
         if matches!(call, AdminCall::Close) {
             self.closed = true;
@@ -190,6 +221,7 @@ impl Admin {
             coordinator: None,
             redirect: None,
             last_error: None,
+            is_probe: false,
         };
         self.tasks.insert(id, task);
     }
@@ -205,19 +237,19 @@ impl Admin {
         task.gathered.clear();
         task.try_at = Some(now + RETRY);
         let timeout = task.deadline.since(now).min(self.request_timeout);
-        let mut sends: Vec<(BrokerId, Request)> = Vec::new();
-        match task.redirect.map_or_else(|| target(&task.call), Target::Broker) {
+        let mut sends: Vec<(BrokerId, (Request, i16))> = Vec::new();
+        match task.target() {
             Target::Any => {
-                let tag =
-                    self.net.send_to_any(now, request(&task.call, None), version_max(&task.call), timeout);
+                let (body, version_max) = task.request(None);
+                let tag = self.net.send_to_any(now, body, version_max, timeout);
                 task.waiting.insert(tag, Step::Ask);
             }
-            Target::Broker(id) => sends.push((id, request(&task.call, None))),
+            Target::Broker(id) => sends.push((id, task.request(None))),
             Target::Every => {
-                sends.extend(self.net.brokers().keys().map(|id| (*id, request(&task.call, None))));
+                sends.extend(self.net.brokers().keys().map(|id| (*id, task.request(None))));
             }
             Target::Coordinator(kind, key) => match task.coordinator {
-                Some(id) => sends.push((id, request(&task.call, None))),
+                Some(id) => sends.push((id, task.request(None))),
                 None => {
                     let key = StrBytes::from_string(key);
                     let body = FindCoordinatorRequest::default().with_key(key).with_key_type(kind as i8);
@@ -255,13 +287,11 @@ impl Admin {
                     };
                     leaders.entry(leader).or_default().push(*partition);
                 }
-                sends.extend(
-                    leaders.iter().map(|(id, partitions)| (*id, request(&task.call, Some(partitions)))),
-                );
+                sends.extend(leaders.iter().map(|(id, partitions)| (*id, task.request(Some(partitions)))));
             }
         }
-        for (id, body) in sends {
-            let tag = self.net.send(now, id, Lane::Meta, body, version_max(&task.call), timeout);
+        for (id, (body, version_max)) in sends {
+            let tag = self.net.send(now, id, Lane::Meta, body, version_max, timeout);
             task.waiting.insert(tag, Step::Ask);
         }
         if !task.waiting.is_empty() {
@@ -284,6 +314,12 @@ impl Admin {
                     }
                     Some(error) => return self.failed(now, id, task, ClientError::protocol(error, None)),
                 }
+            }
+            (_, Ok(response)) if task.is_probe => {
+                return match permissions::operations(&response) {
+                    Ok(reply) => self.out.reply(id, Ok(reply)),
+                    Err(error) => self.failed(now, id, task, error),
+                };
             }
             (_, Ok(response)) => {
                 task.gathered.push(response);
@@ -335,6 +371,9 @@ impl Admin {
 
     /// Repeats the call if the error is retriable and there is time left.
     fn failed(&mut self, now: Instant, id: CallId, mut task: Task, mut error: ClientError) {
+        if let Some(reply) = permissions::operations_after(&error).filter(|_| task.is_probe) {
+            return self.out.reply(id, Ok(reply));
+        }
         task.redirect = self.redirect(&task, &error);
         if (!error.retriable() && task.redirect.is_none()) || given_at_once(&task, now, &error) {
             if error.kind == FailureKind::Protocol(ErrorCode::UnsupportedVersion) {

@@ -1,6 +1,6 @@
 // The Kafka clients, in kafkajs's shape over the Rust clients.
 export { logLevel, ratio } from './common/index.js'
-export { Admin, askAllUntil, askUntil, ownConfigs, topicIdOf } from './admin/index.js'
+export { Admin, askAllUntil, askUntil, authorizedOperations, ownConfigs, topicIdOf } from './admin/index.js'
 export { Partitioners, partitionOfKey } from './producer/index.js'
 export {
   AssignerProtocol,

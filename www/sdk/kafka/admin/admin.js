@@ -600,6 +600,17 @@ export class Admin {
     return new Admin({ ...admin.#shared, connect, route: connect }, { signal })
   }
 
+  /**
+   * The operations that ACLs allow on a resource, by Kafka's names, or null if the broker does not tell. The resource need
+   * not exist. Without the permission to describe it, the list is empty.
+   * @param {Admin} admin @param {'topic' | 'group' | 'cluster' | 'transactionalId'} type @param {string} [name]
+   * @returns {Promise<string[] | null>}
+   */
+  static async authorizedOperations(admin, type, name) {
+    const operations = await admin.#call('authorizedOperations', { type, name })
+    return Array.isArray(operations) ? operations : null
+  }
+
   /** @type {Api['listConfigResources']} */
   async listConfigResources(given) {
     const { type } = check(given, { type: anything })
@@ -703,6 +714,8 @@ export class Admin {
     return 'Admin'
   }
 }
+
+export const authorizedOperations = Admin.authorizedOperations
 
 /** @param {import('../../base/errors.js').KafkaJSCreateTopicError} error */
 const isKnown = ({ type }) => type === 'TOPIC_ALREADY_EXISTS'

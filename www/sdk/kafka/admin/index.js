@@ -1,5 +1,5 @@
 // The admin, and what other folders do with one.
-export { Admin } from './admin.js'
+export { Admin, authorizedOperations } from './admin.js'
 export { askAllUntil, askUntil } from './all-brokers.js'
 export { groupOf } from './group-description.js'
 export { ownConfigs } from './own-configs.js'
