@@ -13,6 +13,7 @@ export {
   QUEUE_LINK,
   DEFINE_QUEUES,
   DEVTOOLS_LINK,
+  TEMPORARY,
 } from './constants.js'
 export { entriesOf } from './entries.js'
 export {

@@ -1,5 +1,5 @@
 // The options of `createCluster`.
-import { NAMES_IN_FILES, TabmqOptionError, anything, by, check, flag, text, whole } from '../base/index.js'
+import { NAMES_IN_FILES, TEMPORARY, TabmqOptionError, anything, by, check, flag, text, whole } from '../base/index.js'
 import { configTexts, settle } from './settings.js'
 import { startTopics } from './start-topics.js'
 
@@ -66,6 +66,7 @@ export function checkOptions(given, storage) {
   return {
     ...options,
     namesInFiles,
+    temporary: given[TEMPORARY],
     topics,
     config: configTexts(options.config),
     defaults: checkDefaults(options.defaults),

@@ -40,6 +40,7 @@ const FIELDS = [
  *   Record<string, number>>, metadata: Record<string, Record<string, string>> }} GroupEntry
  * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[],
  *   positions: import('./positions.js').Position[] }} Manifest
+ * @typedef {import('./topic-files.js').Files} Files
  */
 
 /** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
@@ -56,8 +57,7 @@ export const folderOf = (topic) => `${FOLDER}${topic}/`
 
 /**
  * Reads the manifest, and returns it with each topic's files, by their path in the topic.
- * @param {Record<string, Uint8Array>} files
- * @returns {{ manifest: Manifest, files: Record<string, Record<string, Uint8Array>> }}
+ * @param {Files} files @returns {{ manifest: Manifest, files: Record<string, Files> }}
  */
 export function read(files) {
   // Windows and macOS put an unpacked .zip into a folder, and pack that folder with it.
@@ -65,7 +65,7 @@ export function read(files) {
   if (!found) throw failure('', 'wrong')
   const root = directoryOf(found)
   const manifest = parse(files[found])
-  /** @type {Record<string, Record<string, Uint8Array>>} */
+  /** @type {Record<string, Files>} */
   const byTopic = Object.fromEntries(manifest.topics.map(({ topic }) => [topic, {}]))
   for (const [path, bytes] of Object.entries(files)) {
     if (path === found) continue
@@ -80,7 +80,7 @@ export function read(files) {
 
 /**
  * Throws unless a topic's files have what the manifest says.
- * @param {TopicEntry} entry @param {number} index of the entry @param {Record<string, Uint8Array>} files
+ * @param {TopicEntry} entry @param {number} index of the entry @param {Files} files
  * @param {import('./topic-files.js').Facts} facts of the files
  */
 export function compare({ topic, partitions }, index, files, facts) {
@@ -108,12 +108,12 @@ export function compare({ topic, partitions }, index, files, facts) {
 /** @param {string} place @param {ConstructorParameters<typeof TabmqSnapshotError>[0]} why @param {string} [detail] */
 const failure = (place, why, detail) => new TabmqSnapshotError(why, { file: MANIFEST, place, detail })
 
-/** @param {Uint8Array} bytes @returns {Manifest} */
+/** @param {Files[string]} bytes @returns {Manifest} */
 function parse(bytes) {
   if (bytes.length > MANIFEST_BYTES_MAX) throw failure('', 'large', `${MANIFEST_BYTES_MAX / 1e6} MB`)
   let found
   try {
-    found = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
+    found = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes.subarray(0, bytes.length)))
   } catch (error) {
     throw failure('', 'json', error.message)
   }

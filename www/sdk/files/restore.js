@@ -15,13 +15,14 @@ import { unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { compare, folderOf, read } from './manifest.js'
 import { replaceableTopics } from './replaceable-topics.js'
+import { forWasm } from './segments.js'
 import { withAdmin } from './snapshot.js'
 import { FOREVER, checkFiles, neededConfigs, writeTopic } from './topic-files.js'
 
 /** @typedef {import('./topic-files.js').Facts} Facts */
 /** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
 /** @typedef {Record<string, string>} Configs */
-/** @typedef {import('./manifest.js').TopicEntry & { files: Record<string, Uint8Array>, facts: Facts }} Topic */
+/** @typedef {import('./manifest.js').TopicEntry & { files: import('./topic-files.js').Files, facts: Facts }} Topic */
 
 const { TOPIC, GROUP } = ConfigResourceTypes
 /** With these a topic takes each record as it was stored, and keeps it. It gets its own configs when it has all records. */
@@ -38,19 +39,28 @@ const POSITIONS_AT_ONCE = 5000
 /** The longest wait for a broker to learn of new configs, and the pause between two looks, in ms. */
 const [LEARN_MS, LOOK_MS] = [2000, 1]
 
+/** The files of a snapshot that stay on the disk, for `restore` in place of the .zip. Their checksums are checked. */
+export class UnpackedSnapshot {
+  /** @param {import('./topic-files.js').Files} files */
+  constructor(files) {
+    this.files = files
+  }
+}
+
 /**
- * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Uint8Array} file @param {unknown} given
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Uint8Array | UnpackedSnapshot} file @param {unknown} given
  * @param {import('./snapshot.js').HoldQueues} holdQueues
  * @param {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
  * @param {import('./unfinished.js').UnfinishedRestores} unfinished
  */
 export function restore(cluster, file, given, holdQueues, startTopics, unfinished) {
-  if (tagOf(file) !== 'Uint8Array') throw new TabmqOptionError('file', 'must be a Uint8Array')
+  if (tagOf(file) !== 'Uint8Array' && !(file instanceof UnpackedSnapshot))
+    throw new TabmqOptionError('file', 'must be a Uint8Array')
   return withAdmin(cluster, given, (tools) => unfinished.alone(() => run(tools), tools.signal))
 
   /** @param {Parameters<Parameters<typeof withAdmin>[2]>[0]} tools */
   async function run({ admin, signal, tell }) {
-    const { manifest, files } = read(await unzipped(file, signal))
+    const { manifest, files } = read(file instanceof UnpackedSnapshot ? file.files : await unzipped(file, signal))
     const existing = new Set(await admin.listTopics())
     const both = new Set(manifest.topics.map(({ topic }) => topic).filter((topic) => existing.has(topic)))
     const replaced = await unwritten(admin, await replaceableTopics(cluster, admin, startTopics, both))
@@ -216,7 +226,7 @@ class Restoring {
 
   /** @param {Topic['files']} files @param {Facts['partitions'][number]} partition */
   #renumber(files, { logs, leftOut }) {
-    const contents = logs.map((path) => files[path])
+    const contents = logs.map((path) => forWasm(files[path]))
     const renumbering = new Renumbering(contents, leftOut)
     this.#renumberings.push(renumbering)
     return renumbering

@@ -182,7 +182,7 @@ function withinLimits(work) {
  * Waits for the markers of the transactions that are committed by now. Without a marker, records count as open.
  * @param {Admin} admin @param {AbortSignal} signal
  */
-async function markersWritten(admin, signal) {
+export async function markersWritten(admin, signal) {
   const until = performance.now() + MARKERS_MS
   const committing = async () =>
     (await admin.listTransactions({ states: ['PrepareCommit'] })).transactions.map((one) => one.transactionalId)

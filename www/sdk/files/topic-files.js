@@ -18,10 +18,12 @@ import {
 import { asking, needsModule } from '../platform/index.js'
 import { Kafka } from '../kafka/index.js'
 import { ImportedTransactions } from './imported-transactions.js'
-import { baseOf, countBelow, extentOf, partsOf } from './segments.js'
+import { countBelow, extentOf, forWasm, partsOf, piecesOf } from './segments.js'
+
+/** By path. @typedef {Record<string, import('../zip/format.js').Readable>} Files */
 
 const TOPIC_CONFIG = 2
-/** Partitions written at a time: each has a file in the wasm's memory. */
+/** Partitions written at a time: each has a piece of a file in the wasm's memory. */
 const WRITERS = 4
 /** Kafka's default of max.message.bytes. */
 const BATCH_BYTES_DEFAULT = 1048588
@@ -88,7 +90,7 @@ export async function importTopic(cluster, topic, files, given) {
   /** @type {{ name: string, value: string }[]} */
   const configEntries = options.configEntries
   const own = Object.fromEntries(configEntries.map(({ name, value }) => [name, value]))
-  const facts = await checkFiles(files, options)
+  const facts = await checkFiles(givenFiles(files), options)
   return writeTopic(cluster, topic, files, facts, { ...options, configs: { ...neededConfigs(facts), ...own } })
 }
 
@@ -106,7 +108,7 @@ export function neededConfigs({ batchBytesMax, partitions }) {
 /**
  * Creates a topic from checked files. After a failure it deletes the topic again, unless the caller asks to hear when the
  * topic is `created`.
- * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {Record<string, Uint8Array>} files
+ * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {Files} files
  * @param {Facts} facts
  * @param {{ configs: Record<string, string>, replicationFactor: number, committedOnly: boolean, timeout?: number,
  *   signal?: AbortSignal, onProgress?: (progress: object) => void, created?: () => void }} options
@@ -137,18 +139,20 @@ export function writeTopic(cluster, topic, files, facts, options) {
     const write = async (/** @type {number} */ partition) => {
       const { logs, leftOut } = facts.partitions[partition]
       if (leftOut.length > 0 && !committedOnly) return writeTransactions(partition)
-      const firsts = logs.map((path) => countBelow(leftOut, baseOf(path)))
-      for (const [index, path] of logs.entries()) {
+      const pieces = logs.flatMap((path) => piecesOf(path, files[path]).map((piece) => ({ path, ...piece })))
+      const firsts = pieces.map(({ base }) => countBelow(leftOut, base))
+      for (const [index, { path, from, to }] of pieces.entries()) {
         const without = leftOut.subarray(firsts[index], firsts[index + 1])
-        if (!(await asking(() => copier.append(topic, partition, files[path], without), signal))) offsetsKept = false
-        wrote(files[path].length)
+        const append = () => copier.append(topic, partition, files[path].subarray(from, to), without)
+        if (!(await asking(append, signal))) offsetsKept = false
+        wrote(to - from)
       }
     }
     const writeTransactions = async (/** @type {number} */ partition) => {
       const transactions = new ImportedTransactions({ kafka, copier, topic, partition, timeout, signal })
       try {
         for (const path of facts.partitions[partition].logs)
-          if (!(await transactions.write(files[path], wrote))) offsetsKept = false
+          if (!(await transactions.write(forWasm(files[path]), wrote))) offsetsKept = false
         await transactions.abortOpen()
       } finally {
         await Promise.allSettled((await transactions.close()).map((id) => admin.forceTerminateTransaction(id)))
@@ -175,7 +179,7 @@ export function writeTopic(cluster, topic, files, facts, options) {
  */
 export async function checkTopicFiles(files, given = {}) {
   needsModule('checkTopicFiles')
-  const { partitions } = await checkFiles(files, check(given, { signal: abortSignal, onProgress: func }))
+  const { partitions } = await checkFiles(givenFiles(files), check(given, { signal: abortSignal, onProgress: func }))
   return { partitions: partitions.length, records: sum(partitions.map(({ records }) => records)) }
 }
 
@@ -205,16 +209,12 @@ async function withClients(cluster, { timeout }, work) {
  */
 /**
  * Checks all files before anything is created, and returns what they contain.
- * @param {Record<string, Uint8Array>} files
+ * @param {Files} files
  * @param {{ signal?: AbortSignal, onProgress?: (progress: any) => void, isDense?: boolean }} options `isDense`: see `extentOf`
  * @returns {Promise<Facts>}
  */
 export async function checkFiles(files, { signal, onProgress, isDense }) {
-  if (files === null || typeof files !== 'object' || Array.isArray(files))
-    throw new TabmqOptionError('files', 'must be an object of bytes by path')
   const entries = Object.entries(files)
-  const wrong = entries.find(([, bytes]) => tagOf(bytes) !== 'Uint8Array')
-  if (wrong) throw new TabmqOptionError('files', `'${wrong[0]}' must be a Uint8Array`)
   const reader = new FilesReader()
   const of = sum(entries.map(([, bytes]) => bytes.length))
   const pause = breaks(signal)
@@ -261,6 +261,15 @@ async function inTurn(jobs) {
   const ends = await Promise.allSettled(Array.from({ length: WRITERS }, run))
   const failure = ends.find(({ status }) => status === 'rejected')
   if (failure) throw /** @type {PromiseRejectedResult} */ (failure).reason
+}
+
+/** @param {Record<string, Uint8Array>} files */
+function givenFiles(files) {
+  if (files === null || typeof files !== 'object' || Array.isArray(files))
+    throw new TabmqOptionError('files', 'must be an object of bytes by path')
+  const wrong = Object.entries(files).find(([, bytes]) => tagOf(bytes) !== 'Uint8Array')
+  if (wrong) throw new TabmqOptionError('files', `'${wrong[0]}' must be a Uint8Array`)
+  return files
 }
 
 /** @param {unknown} topic */

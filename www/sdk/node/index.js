@@ -3,3 +3,5 @@
 export * from './platform.js'
 export { sortConfigs } from './config/configs.js'
 export { newFaults } from './faults.js'
+export { openPath } from './migrate/open-path.js'
+export { temporaryFolder } from './migrate/temporary-folder.js'

@@ -4,6 +4,7 @@ import '../worker.js'
 import { totalmem } from 'node:os'
 import { BrokerFiles } from './folder/broker-files.js'
 import { openFilesMax } from './folder/file-limit.js'
+import { OverlayFiles } from './folder/overlay-files.js'
 
 /** A broker's wasm has 4 GiB, of which requests and its state need a part. */
 const MEMORY_BYTES_MAX = 3 * 2 ** 30
@@ -17,7 +18,8 @@ beforeMessage((data) => {
   if (data.type !== 'open') return
   const { config } = data
   files?.close()
-  config.files = files = config.folder && new BrokerFiles(config.folder, openFilesMax(config.brokers))
+  const Files = config.folder?.base ? OverlayFiles : BrokerFiles
+  config.files = files = config.folder && new Files(config.folder, openFilesMax(config.brokers))
   const machineBytes = Math.min(totalmem(), process.constrainedMemory?.() || Infinity)
   config.memoryBytes ??= Math.min(MEMORY_BYTES_MAX, (MEMORY_SHARE * machineBytes) / config.brokers)
 })

@@ -141,6 +141,12 @@ export const openFolder = undefined
 /** Reads a data folder, in Node. @type {typeof import('../node/folder/read-folder.js').readFolder | undefined} */
 export const readFolder = undefined
 
+/** Opens the source of a migration, in Node. @type {typeof import('../node/migrate/open-path.js').openPath | undefined} */
+export const openPath = undefined
+
+/** In Node. @type {typeof import('../node/migrate/temporary-folder.js').temporaryFolder | undefined} */
+export const temporaryFolder = undefined
+
 /** Serves the page of tabmq, in Node. @type {typeof import('../node/ui.js').serveUi} */
 export async function serveUi() {
   throw new KafkaJSNonRetriableError('A page cannot serve another one: ui works in Node only')

@@ -12,6 +12,7 @@ export {
   nextTask,
   onPageCache,
   openFolder,
+  openPath,
   persist,
   prepared,
   readFolder,
@@ -22,6 +23,7 @@ export {
   storageEstimate,
   storageRule,
   tcp,
+  temporaryFolder,
   webSocket,
   whileOpen,
 } from './browser.js'

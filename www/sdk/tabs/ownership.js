@@ -151,13 +151,13 @@ export class Ownership {
 
   /** Becomes the owner, or joins the owner. @param {() => Promise<void>} turn resolves when the storage may be opened */
   async open(turn) {
-    const { storage, tabs, takeOver, wasmUrl, dataDir, wait } = this.#options
+    const { storage, tabs, takeOver, wasmUrl, dataDir, wait, temporary } = this.#options
     await checkPlatform(storage)
     this.#module = await openModule(wasmUrl)
     await turn()
     this.closed.throwIfAborted()
-    if (dataDir) this.#options.folder = await openFolder?.(dataDir, this.closed, wait)
-    if (dataDir || storage !== 'memory') this.#feed.watch(damageWarner())
+    if (dataDir) this.#options.folder = await (temporary?.openFolder ?? openFolder)?.(dataDir, this.closed, wait)
+    if (temporary || dataDir || storage !== 'memory') this.#feed.watch(temporary?.onEvent ?? damageWarner())
     if (storage === 'memory') return this.#own(null)
     this.#presence = new Presence(this.#name, (message) => this.#heard(message))
     this.#host = hostOf(this.#presence.id)

@@ -6,6 +6,8 @@ import { ZipError, contentsOf, entriesOf, zip, zipSize } from './format.js'
 /** Of a .zip, and of what it unpacks to. All is held in memory, and browsers give one buffer less than 2 GiB. */
 const BYTES_MAX = 2e9
 const FILES_MAX = 500_000
+/** Of a .zip of which only the directory is held in memory. */
+const ENTRIES_MAX = 2_000_000
 /** Folders, and the files that macOS and Windows add to them. */
 const NO_CONTENTS = /\/$|(^|\/)(__MACOSX\/(.*\/)?\._[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini)$/
 
@@ -53,26 +55,37 @@ function* filesOf(name, bytes) {
     yield [path, inZip(name, () => contentsOf(bytes, entry))]
 }
 
-/** @param {string} name @param {Uint8Array} bytes */
-function listed(name, bytes) {
-  checkSize(name, bytes.length)
+/**
+ * The entries by their paths. The limits are wider than those for unpacking, because the caller reads the files in pieces.
+ * @param {string} name @param {import('./format.js').Readable} bytes
+ */
+export const entriesIn = (name, bytes) => inZip(name, () => listed(name, bytes, checkCount))
+
+/** @type {typeof checkSize} */
+function checkCount(name, _bytes, files = 0) {
+  if (files > ENTRIES_MAX) throw new RangeError(`${name}: more than ${ENTRIES_MAX} files, which is the limit of a .zip`)
+}
+
+/** @param {string} name @param {import('./format.js').Readable} bytes */
+function listed(name, bytes, check = checkSize) {
+  check(name, bytes.length)
   /** @type {Map<string, import('./format.js').Entry>} */
   const files = new Map()
   let [size, count] = [0, 0]
   for (const entry of entriesOf(bytes)) {
-    checkSize(name, 0, ++count)
+    check(name, 0, ++count)
     // Windows PowerShell writes backslashes.
     const path = entry.name.replaceAll('\\', '/').replace(/^\.\//, '')
     if (path === '' || NO_CONTENTS.test(path)) continue
     if (files.has(path)) throw new ZipError(entry.at, `${path} is there twice`)
-    checkSize(`${name}, unpacked`, (size += entry.size))
+    check(`${name}, unpacked`, (size += entry.size))
     files.set(path, entry)
   }
   return files
 }
 
 /** Adds the place to an error of the format. @template T @param {string} name @param {() => T} read */
-function inZip(name, read) {
+export function inZip(name, read) {
   try {
     return read()
   } catch (error) {

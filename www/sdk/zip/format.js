@@ -6,18 +6,21 @@
 //   end record                   the size and position of the directory
 //
 // Numbers are little-endian. A number that is all ones stands for a larger one in a zip64 record.
+import { asBytes } from '../base/index.js'
 import { inflate } from './inflate.js'
 
 const [LOCAL, CENTRAL, END, END_64, LOCATOR] = [0x04034b50, 0x02014b50, 0x06054b50, 0x06064b50, 0x07064b50]
 const [LOCAL_BYTES, CENTRAL_BYTES, END_BYTES, END_64_BYTES, LOCATOR_BYTES] = [30, 46, 22, 56, 20]
 const DESCRIPTOR_BYTES_MAX = 24
 const [ONES_16, ONES_32] = [0xffff, 0xffffffff]
-const [STORED, DEFLATED] = [0, 8]
+export const [STORED, DEFLATED] = [0, 8]
 const [ENCRYPTED, UTF_8] = [1, 1 << 11]
 /** The versions of the format that a reader needs. */
 const [PLAIN, ZIP_64] = [20, 45]
 /** The id of the extra field with a file's large numbers. */
 const EXTRA_64 = 1
+/** Headers are read in blocks of this size from a file that is not in memory. */
+const BLOCK_BYTES = 1024
 
 /** What is wrong with a .zip, from the byte `at` on. */
 export class ZipError extends Error {
@@ -32,6 +35,11 @@ export class ZipError extends Error {
  * A file in a .zip. `at`: its local header; `from` to `to`: its data; `size`: unpacked.
  * @typedef {{ name: string, flags: number, method: number, crc: number, size: number, at: number, from: number,
  *   to: number }} Entry
+ */
+
+/**
+ * A Uint8Array, or a file that is read in pieces. The result of `subarray` may only last until the next call.
+ * @typedef {{ length: number, subarray: (from: number, to: number) => Uint8Array }} Readable
  */
 
 /** The size of the .zip of these files, in bytes. @param {[name: Uint8Array, data: Uint8Array][]} files */
@@ -133,16 +141,23 @@ function dosTime(time) {
   return (day << 16) | (time.getHours() << 11) | (time.getMinutes() << 5) | (time.getSeconds() >> 1)
 }
 
-/** Reads the numbers of a .zip. @param {Uint8Array} bytes */
+/** Reads the numbers of a .zip. @param {Readable} bytes */
 function numbersOf(bytes) {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-  // A number outside the file is NaN, which fails each check.
-  const short = (/** @type {number} */ at) => (at >= 0 && at + 2 <= bytes.length ? view.getUint16(at, true) : NaN)
+  let [block, start] = [asBytes(bytes) ?? new Uint8Array(), 0]
+  const short = (/** @type {number} */ at) => {
+    // A number outside the file is NaN, which fails each check.
+    if (!(at >= 0 && at + 2 <= bytes.length)) return NaN
+    if (at < start || at + 2 > start + block.length) {
+      start = at - (at % BLOCK_BYTES)
+      block = new Uint8Array(bytes.subarray(start, start + BLOCK_BYTES + 1))
+    }
+    return block[at - start] | (block[at - start + 1] << 8)
+  }
   const long = (/** @type {number} */ at) => short(at) + short(at + 2) * 2 ** 16
   return { short, long, huge: (/** @type {number} */ at) => long(at) + long(at + 4) * 2 ** 32 }
 }
 
-/** Where the directory is, and how many entries it has. @param {Uint8Array} bytes */
+/** Where the directory is, and how many entries it has. @param {Readable} bytes */
 function directoryOf(bytes) {
   const { short, long, huge } = numbersOf(bytes)
   const last = bytes.length - END_BYTES
@@ -162,7 +177,7 @@ function directoryOf(bytes) {
 
 /**
  * The entries in the order of the directory. After the last one it checks that they fill the file, and share no byte.
- * @param {Uint8Array} bytes @returns {Generator<Entry>}
+ * @param {Readable} bytes @returns {Generator<Entry>}
  */
 export function* entriesOf(bytes) {
   const { short, long, huge } = numbersOf(bytes)
@@ -201,34 +216,47 @@ export function* entriesOf(bytes) {
 }
 
 /** The checked contents of a file. Those of a stored file are not copied. @param {Uint8Array} bytes @param {Entry} entry */
-export function contentsOf(bytes, { name, flags, method, crc, size, from, to }) {
-  const wrong = (/** @type {string} */ what) => new ZipError(from, `${name} ${what}`)
-  if (flags & ENCRYPTED) throw wrong('is encrypted')
-  if (method !== STORED && method !== DEFLATED)
-    throw wrong(`is compressed with method ${method}: only Deflate can be read`)
-  const data = bytes.subarray(from, to)
+export function contentsOf(bytes, entry) {
+  checkMethod(entry)
+  const data = bytes.subarray(entry.from, entry.to)
   let contents
   try {
-    contents = method === STORED ? data : inflate(data, size)
+    contents = entry.method === STORED ? data : inflate(data, entry.size)
   } catch (error) {
-    throw wrong(`is damaged: ${error.message}`)
+    throw wrongIn(entry, `is damaged: ${error.message}`)
   }
-  if (contents?.length !== size) throw wrong(`is damaged: it does not have the ${size} bytes that the directory says`)
-  if (crc32(contents) !== crc) throw wrong('is damaged: its checksum is wrong')
-  return contents
+  checkContents(entry, contents?.length, contents ? crc32(contents) : 0)
+  return /** @type {Uint8Array} */ (contents)
+}
+
+/** @param {Entry} entry @param {string} what */
+export const wrongIn = ({ name, from }, what) => new ZipError(from, `${name} ${what}`)
+
+/** Throws unless the file is stored or deflated. @param {Entry} entry */
+export function checkMethod(entry) {
+  if (entry.flags & ENCRYPTED) throw wrongIn(entry, 'is encrypted')
+  if (entry.method !== STORED && entry.method !== DEFLATED)
+    throw wrongIn(entry, `is compressed with method ${entry.method}: only Deflate can be read`)
+}
+
+/** @param {Entry} entry @param {number | undefined} size of its contents @param {number} crc of them */
+export function checkContents(entry, size, crc) {
+  if (size !== entry.size)
+    throw wrongIn(entry, `is damaged: it does not have the ${entry.size} bytes that the directory says`)
+  if (crc !== entry.crc) throw wrongIn(entry, 'is damaged: its checksum is wrong')
 }
 
 /** The remainders of a byte that 0, 1, 2 and 3 zero bytes follow. @type {Int32Array | undefined} */
 let remainders
 
-/** @param {Uint8Array} bytes */
-function crc32(bytes) {
+/** @param {Uint8Array} bytes @param {number} [before] the checksum of the bytes before them */
+export function crc32(bytes, before = 0) {
   const table = (remainders ??= Int32Array.from({ length: 4 << 8 }, (_, index) => {
     let rest = index & 255
     for (let bit = 0; bit < 8 * (1 + (index >> 8)); bit++) rest = (rest >>> 1) ^ (rest & 1 ? 0xedb88320 : 0)
     return rest
   }))
-  let [crc, at] = [-1, 0]
+  let [crc, at] = [~before, 0]
   for (; at + 4 <= bytes.length; at += 4)
     crc =
       table[768 + ((crc ^ bytes[at]) & 255)] ^

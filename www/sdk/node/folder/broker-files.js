@@ -11,9 +11,9 @@ const NAMES = ['index', 'index.next', 'reserve']
 const SHORTAGE_MS = 60000
 
 /** @param {number} file */
-const nameOf = (file) => NAMES[file] ?? `${String(file).padStart(10, '0')}.log`
+export const nameOf = (file) => NAMES[file] ?? `${String(file).padStart(10, '0')}.log`
 /** -1 for a file that is not the storage's. @param {string} name */
-const fileOf = (name) => (/^\d{10}\.log$/.test(name) ? Number.parseInt(name) : NAMES.indexOf(name))
+export const fileOf = (name) => (/^\d{10}\.log$/.test(name) ? Number.parseInt(name) : NAMES.indexOf(name))
 
 export class BrokerFiles {
   #lease

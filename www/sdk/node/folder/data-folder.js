@@ -12,9 +12,9 @@ import { syncFolder } from './sync.js'
 
 /** It guards all formats in the folder. */
 export const VERSION = 3
-const FILE = 'tabmq.json'
+export const FILE = 'tabmq.json'
 const NEXT_FILE = 'tabmq.json.next'
-const BROKER_NAME = /^broker-\d+$/
+export const BROKER_NAME = /^broker-\d+$/
 /** What an empty folder may have. */
 const HARMLESS = [NEXT_FILE, 'lost+found', '.DS_Store', '.gitignore', '.gitkeep']
 /** A process that was just killed, or another contender, may have the lock for a moment. */
@@ -23,6 +23,10 @@ const [LOCK_TRIES, LOCK_PAUSE_MS] = [10, 60]
 const GENERATION_MS = 5000
 
 /** @typedef {import('./generations.js').Stored} Stored */
+/**
+ * Makes a folder the overlay of another one, which is only read. `path`: the other's. `baseOf`: a broker's files there.
+ * @typedef {{ path: string, baseOf: (id: number) => import('./overlay-files.js').Base }} Original
+ */
 
 /**
  * Locks a data folder until `closed` is aborted, and creates it if needed.
@@ -50,15 +54,17 @@ export async function openFolder(given, closed, waits) {
 export class DataFolder {
   #path
   #closed
+  #original
   /** @type {Map<number, import('./lease.js').Lease>} */ #leases = new Map()
   /** The count of each lease's writes at its last generation. @type {WeakMap<object, number>} */
   #counted = new WeakMap()
   /** @type {Stored | null} */ #stored
   /** Set once the cluster has opened. @type {NodeJS.Timeout | undefined} */ #timer
 
-  /** @param {string} path @param {AbortSignal} closed @param {() => void} release */
-  constructor(path, closed, release) {
+  /** @param {string} path @param {AbortSignal} closed @param {() => void} release @param {Original} [original] */
+  constructor(path, closed, release, original) {
     this.#path = path
+    this.#original = original
     this.#closed = closed
     this.#stored = readStored(path)
     // Under the lock, because a running cluster changes the generations.
@@ -67,7 +73,7 @@ export class DataFolder {
     )
     if (newer)
       throw new TabmqStartError(
-        `The data folder ${path} is an inconsistent copy: ${FILE} is older than ${basename(newer)}. It stays as it is. Put the current ${FILE} back, or delete the files broker-*/generation to accept its older settings and list of brokers, and any broker's folder that is as old.`,
+        `The data folder ${original?.path ?? path} is an inconsistent copy: ${FILE} is older than ${basename(newer)}. It stays as it is. Put the current ${FILE} back, or delete the files broker-*/generation to accept its older settings and list of brokers, and any broker's folder that is as old.`,
       )
     /** The catalog at the opening, as JSON; null for a new cluster. */
     this.catalog = this.#stored && JSON.stringify(this.#stored.catalog)
@@ -153,7 +159,7 @@ export class DataFolder {
 
   /** True if a broker has an index or a data file. @param {number} id */
   hasBroker(id) {
-    const path = this.#pathOf(id)
+    const path = this.#original?.baseOf(id).path ?? this.#pathOf(id)
     return fs.existsSync(path) && fs.readdirSync(path).some((name) => name === 'index' || name.endsWith('.log'))
   }
 
@@ -161,7 +167,7 @@ export class DataFolder {
   lacks(ids) {
     const names = ids.map((id) => `broker-${id}`).join(', ')
     return new TabmqStartError(
-      `The data folder ${this.#path} has lost the files of ${names}. It stays as it is. Put them back, or empty the folder to start a new cluster.`,
+      `The data folder ${this.#original?.path ?? this.#path} has lost the files of ${names}. It stays as it is. Put them back, or empty the folder to start a new cluster.`,
     )
   }
 
@@ -173,7 +179,7 @@ export class DataFolder {
       this.#generations.mismatch(id) === 'older'
         ? `its folder is an older copy than the rest of the data folder. Put the current one back, or delete broker-${id}/generation to accept the loss of its later writes`
         : undefined
-    const lease = newLease(this.#pathOf(id), refusal)
+    const lease = newLease(this.#pathOf(id), refusal, this.#original?.baseOf(id))
     if (this.#closed.aborted) revoke(lease)
     this.#leases.set(id, lease)
     return lease
@@ -244,7 +250,7 @@ async function lock(path, closed, waits) {
 }
 
 /** Null for an empty folder. Throws unless this version can use it. @param {string} path @returns {Stored | null} */
-function readStored(path) {
+export function readStored(path) {
   const names = fs.readdirSync(path)
   /** @param {string} why */
   const refused = (why) => new TabmqStartError(`The data folder ${path} ${why}. It stays as it is.`)

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import { join } from 'node:path'
 
-const FILE = 'generation'
+export const FILE = 'generation'
 /** The file is overwritten in place with so many bytes, which fit into one sector. */
 const FILE_BYTES = 128
 

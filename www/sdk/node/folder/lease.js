@@ -11,12 +11,19 @@ const REVOKE_WAIT_MS = 10000
  * @property {Int32Array} state
  * @property {Int32Array} writes counts the thread's writes
  * @property {string} [refusal] why the broker must not open the folder
+ * @property {import('./overlay-files.js').Base} [base] set if the folder is an overlay
  */
 
 const sharedNumber = () => new Int32Array(new SharedArrayBuffer(4))
 
-/** @param {string} path @param {string} [refusal] @returns {Lease} */
-export const newLease = (path, refusal) => ({ path, refusal, state: sharedNumber(), writes: sharedNumber() })
+/** @param {string} path @param {string} [refusal] @param {Lease['base']} [base] @returns {Lease} */
+export const newLease = (path, refusal, base) => ({
+  path,
+  refusal,
+  base,
+  state: sharedNumber(),
+  writes: sharedNumber(),
+})
 
 /** Returns when the thread's last call has ended. @param {Lease} lease */
 export function revoke({ state }) {

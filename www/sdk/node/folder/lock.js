@@ -51,9 +51,11 @@ export async function holderOf(folder) {
   const name = nameOf(folder)
   if (process.platform === 'win32') return (await isAlive(`\\\\.\\pipe\\${name}`)) ? 'another cluster' : undefined
   for (const place of [folder, join(tmpdir(), name)].filter(existsSync))
-    for (const lock of readdirSync(place).filter((name) => LOCK_NAME.test(name)))
-      if (await withShortPath(place, (short) => isAlive(join(short, lock))))
-        return `process ${LOCK_NAME.exec(lock)?.[1]}`
+    for (const lock of readdirSync(place).filter((name) => LOCK_NAME.test(name))) {
+      const id = Number(LOCK_NAME.exec(lock)?.[1])
+      // The socket in a folder that was made read-only accepts no connection.
+      if (await withShortPath(place, (short) => isAlive(join(short, lock), () => isRunning(id)))) return `process ${id}`
+    }
   return undefined
 }
 
@@ -114,13 +116,23 @@ async function listening(path) {
   return server
 }
 
+/** True if a process of this machine or container has the id. @param {number} id */
+export function isRunning(id) {
+  try {
+    return process.kill(id, 0)
+  } catch (error) {
+    return error.code === 'EPERM'
+  }
+}
+
 /** Also true if the holder is frozen, or if that can't be told. @param {string} path */
-async function isAlive(path) {
+async function isAlive(path, ifDenied = () => true) {
   const socket = connect(path)
   try {
     await once(socket, 'connect')
     return true
   } catch (error) {
+    if (error.code === 'EACCES') return ifDenied()
     return !['ECONNREFUSED', 'ENOENT', 'ENOTSOCK'].includes(error.code)
   } finally {
     socket.destroy()

@@ -1,0 +1,51 @@
+// A data folder as the source of a migration: its brokers run on an overlay, and so leave the folder unchanged.
+import { sleep } from '../platform/index.js'
+import { FolderDamage } from './source-damage.js'
+import { Recovery } from './source-recovery.js'
+import { openTemporaryCluster } from './temporary-cluster.js'
+
+/** The time between two checks that no cluster has opened the folder, in ms. */
+const WATCH_MS = 500
+
+/**
+ * @param {import('../node/migrate/source-folder.js').SourceFolder} source @param {import('./source.js').Opening} opening
+ * @returns {Promise<import('./source.js').StoredSource>}
+ */
+export async function openFolderSource(source, { signal, tell }) {
+  /** @type {string[]} */ const warnings = []
+  const damage = new FolderDamage(source.path, warnings)
+  tell('opening the data folder')
+  const temporary = await openTemporaryCluster({ signal, source, onEvent: (event) => damage.note(event) }).catch(
+    // A cluster that has opened the folder can make it look damaged.
+    (error) => source.checkUnchanged().then(() => Promise.reject(error)),
+  )
+  const { cluster, failed, close } = temporary
+  /** @param {Error} error */
+  const fail = (error) => source.checkUnchanged().then(() => temporary.fail(error), temporary.fail)
+  async function check() {
+    await source.checkUnchanged().catch(temporary.fail)
+    if (damage.error) temporary.fail(damage.error)
+    failed.throwIfAborted()
+  }
+  async function watch() {
+    while (!cluster.closed.aborted) {
+      await source.checkUnchanged().catch(temporary.fail)
+      await sleep(WATCH_MS, cluster.closed)
+    }
+  }
+  try {
+    void watch()
+    damage.watch(cluster.model, fail)
+    const recovery = new Recovery(cluster, { signal, tell })
+    await recovery.removeQuotas()
+    damage.checkEnds(await recovery.highWatermarks())
+    await check()
+    warnings.push(...(await recovery.endTransactions()))
+    await recovery.loadGroups()
+    await check()
+    return { cluster, description: `the data folder ${source.path}`, warnings, failed, check, close }
+  } catch (error) {
+    await check().finally(close)
+    throw error
+  }
+}

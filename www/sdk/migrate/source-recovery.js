@@ -1,0 +1,174 @@
+// Completes the start of a data folder's cluster, so that a reader sees all that was committed. The cluster may have been
+// killed at any moment, and none of its producers will come back.
+import { KafkaJSNonRetriableError, placeAt } from '../base/index.js'
+import { asking, sleep } from '../platform/index.js'
+import { removeQuotas } from '../cluster/index.js'
+
+/** @typedef {import('../index.js').Admin} Admin */
+
+const TRANSACTIONS = '__transaction_state'
+/** The calls that share an admin, which keeps asking for the metadata of all topics that it has used. */
+const CALLS_AT_ONCE = 64
+/** The time after which the recovery fails if no log has grown, and the pause between two looks, in ms. */
+const [PATIENCE_MS, LOOK_MS] = [60000, 5]
+
+export class Recovery {
+  #cluster
+  #opening
+  /** @type {string[]} */ #topics = []
+
+  /** @param {import('./temporary-cluster.js').TemporaryCluster['cluster']} cluster @param {import('./source.js').Opening} opening */
+  constructor(cluster, opening) {
+    this.#cluster = cluster
+    this.#opening = opening
+  }
+
+  /**
+   * Resolves with the high watermarks, by topic. A new leader names its own only when that has reached the end of its log.
+   * For that, a broker that was stopped may have to catch up.
+   */
+  async highWatermarks() {
+    const { topics } = await this.#ask((admin) => admin.describeTopics())
+    this.#topics = topics.map(({ name }) => name)
+    const ends = await this.#offsets('highWatermark')
+    await this.#eventsReceived()
+    return ends
+  }
+
+  /** Aborts the open transactions, and waits for the markers of all. Resolves with warnings. */
+  async endTransactions() {
+    if (!this.#topics.includes(TRANSACTIONS)) return []
+    /** @type {Set<string>} */ const aborted = new Set()
+    await this.#until('its transactions do not end', async () => {
+      const states = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']
+      const { transactions } = await this.#ask((admin) => admin.listTransactions({ states }))
+      const open = transactions.filter(({ state }) => state === 'Ongoing').map(({ transactionalId }) => transactionalId)
+      await this.#each(open, (admin, id) => admin.forceTerminateTransaction(id))
+      for (const id of open) aborted.add(id)
+      return transactions.length === 0
+    })
+    const warnings = aborted.size > 0 ? [leftOut([...aborted])] : []
+    const [ends, stable] = await Promise.all([this.#offsets('highWatermark'), this.#offsets('lastStable')])
+    for (const [topic, offsets] of stable)
+      for (const [partition, offset] of offsets.entries())
+        if (offset < Number(ends.get(topic)?.[partition]))
+          warnings.push(...(await this.#abortHanging(topic, partition)))
+    return warnings
+  }
+
+  /** The coordinators report damage in their logs while they load them. */
+  async loadGroups() {
+    await this.#ask((admin) => admin.listGroups())
+    await this.#eventsReceived()
+  }
+
+  /** They were meant for the cluster's applications, and would slow the copy down. */
+  async removeQuotas() {
+    for (const [host, port] of this.#addresses())
+      await this.#until('its quotas stay', () => removeQuotas(() => this.#cluster.connect(host, port)))
+  }
+
+  /**
+   * Waits for the events of all that has happened, which come later than the responses. A broker reports in order, and an
+   * invalid request makes it report without changing anything.
+   */
+  async #eventsReceived() {
+    /** @type {Set<number | null>} */ const reported = new Set()
+    const unlisten = this.#cluster.on(
+      'event',
+      ({ type, broker }) => type === 'connectionRefused' && reported.add(broker),
+    )
+    const ports = this.#addresses().map(([host, port]) => this.#cluster.connect(host, port))
+    try {
+      for (const port of ports) port.postMessage(Int32Array.of(-1).buffer)
+      await this.#until('a broker does not answer', async () => reported.size === ports.length)
+    } finally {
+      unlisten()
+      for (const port of ports) port.close()
+    }
+  }
+
+  #addresses() {
+    return this.#cluster.bootstrapServers().map((server) => /** @type {[string, number]} */ (placeAt(server)))
+  }
+
+  /** No coordinator would end them, and they hide all later records. @param {string} topic @param {number} partition */
+  async #abortHanging(topic, partition) {
+    const { partitions } = await this.#ask((admin) => admin.describeProducers({ topic, partitions: [partition] }))
+    const starts = partitions[0].activeProducers.flatMap((producer) => producer.currentTransactionStartOffset ?? [])
+    await this.#each(starts, (admin, startOffset) => admin.abortTransaction({ topic, partition, startOffset }))
+    return starts.map(
+      (start) =>
+        `The transaction at offset ${start} of ${topic}-${partition} never ended, so its records are left out.`,
+    )
+  }
+
+  /** By topic and partition. @param {'highWatermark' | 'lastStable'} at */
+  async #offsets(at) {
+    const found = await this.#each(this.#topics, (admin, topic) => admin.listOffsets({ topic, at }))
+    return new Map(found.map((offsets, index) => [this.#topics[index], offsets.map(({ offset }) => Number(offset))]))
+  }
+
+  /** @template T, R @param {T[]} items @param {(admin: Admin, item: T) => Promise<R>} call */
+  async #each(items, call) {
+    /** @type {R[]} */ const results = []
+    for (let first = 0; first < items.length; first += CALLS_AT_ONCE) {
+      const some = items.slice(first, first + CALLS_AT_ONCE)
+      results.push(...(await this.#ask((admin) => Promise.all(some.map((item) => call(admin, item))))))
+    }
+    return results
+  }
+
+  /** Repeats a call that times out, as long as the logs grow. @template R @param {(admin: Admin) => Promise<R>} call */
+  async #ask(call) {
+    const { signal, tell } = this.#opening
+    for (;;) {
+      const before = this.#logEnds()
+      const admin = this.#cluster.kafka({ clientId: 'tabmq-migrate' }).admin({ timeout: PATIENCE_MS, signal })
+      try {
+        return await call(admin)
+      } catch (error) {
+        signal?.throwIfAborted()
+        if (this.#cluster.closed.aborted || !error.retriable) throw error
+        if (this.#logEnds() === before) throw notRecovered(error.message, error)
+        tell('waiting for a broker of the data folder to catch up')
+      } finally {
+        await admin.disconnect()
+      }
+    }
+  }
+
+  /** @param {string} problem if it takes too long @param {() => Promise<boolean>} condition */
+  async #until(problem, condition) {
+    const [{ closed }, deadline] = [this.#cluster, performance.now() + PATIENCE_MS]
+    while (!(await condition())) {
+      if (performance.now() > deadline) throw notRecovered(problem)
+      await asking(() => sleep(LOOK_MS, closed), this.#opening.signal)
+      closed.throwIfAborted()
+    }
+  }
+
+  /** The sum of the log end offsets of all replicas. */
+  #logEnds() {
+    const replicas = [...this.#cluster.model.topics.values()].flat().flatMap(({ progress }) => Object.values(progress))
+    return replicas.reduce((sum, { logEnd }) => sum + logEnd, 0)
+  }
+}
+
+/** @param {string[]} ids of the transactions */
+function leftOut(ids) {
+  const names =
+    ids
+      .sort()
+      .slice(0, 5)
+      .map((id) => `'${id}'`)
+      .join(', ') + (ids.length > 5 ? ` and ${ids.length - 5} more` : '')
+  return `The records of transactions that were open when the cluster stopped are left out: ${names}.`
+}
+
+/** @param {string} problem @param {Error} [cause] */
+const notRecovered = (problem, cause) =>
+  new KafkaJSNonRetriableError(
+    `The cluster of the data folder does not recover: ${problem}. \`npx tabmq salvage\` saves its data as a snapshot, which can be migrated.`,
+    { cause },
+  )

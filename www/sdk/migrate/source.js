@@ -1,0 +1,80 @@
+// Makes the source of a migration a running cluster. A data folder and a snapshot get a temporary one.
+import { QUEUE_LINK, TabmqOptionError, asBytes, tagOf } from '../base/index.js'
+import { openPath } from '../platform/index.js'
+import { Kafka, topicIdOf } from '../kafka/index.js'
+import { RESTORE_TOPIC } from '../files/index.js'
+import { openFolderSource } from './source-folder.js'
+import { openSnapshotSource } from './source-snapshot.js'
+
+/**
+ * @typedef {import('./step.js').Source & { failed: AbortSignal, check: () => Promise<void>,
+ *   queues?: Pick<import('../amqp.js').Queues, 'api'> }} OpenSource `queues`: the open queue server of a live cluster. `failed` is
+ *   aborted, with the error, when the source can't be read any more. `check` rejects with that error, or if the source has
+ *   changed. `warnings` can grow until the source is closed.
+ * @typedef {{ signal?: AbortSignal | undefined, tell: (text: string) => void }} Opening
+ */
+/**
+ * A folder or a snapshot. Without `id` and `topicId`, those of its cluster are the same in each run.
+ * @typedef {Pick<OpenSource, 'description' | 'warnings' | 'failed' | 'check' | 'close'> & Partial<Pick<OpenSource, 'id' |
+ *   'topicId'>> & { cluster: import('../index.js').Cluster }} StoredSource
+ */
+
+const CLIENT = { clientId: 'tabmq-migrate' }
+
+/**
+ * @param {unknown} from a cluster, what `connectKafka` returns, the bytes of a snapshot, or a path
+ * @param {{ signal?: AbortSignal | undefined, onProgress?: (progress: { phase: 'opening', text: string }) => void }} [options]
+ * @returns {Promise<OpenSource>}
+ */
+export async function openSource(from, { signal, onProgress } = {}) {
+  signal?.throwIfAborted()
+  const stored = await openStored(from, { signal, tell: (text) => onProgress?.({ phase: 'opening', text }) })
+  try {
+    const kafka = kafkaOf(stored?.cluster ?? from)
+    /** @template T @param {(admin: import('../kafka/admin/admin.js').Admin) => Promise<T>} call */
+    const ask = (call) => {
+      const admin = kafka.admin({ signal })
+      return call(admin).finally(() => admin.disconnect())
+    }
+    const [{ clusterId }, topics] = await ask((admin) => Promise.all([admin.describeCluster(), admin.listTopics()]))
+    const warnings = stored?.warnings ?? []
+    if (topics.includes(RESTORE_TOPIC))
+      warnings.push('A restore into the source is under way or was interrupted, so its topics may be incomplete.')
+    return {
+      kafka,
+      id: clusterId,
+      topicId: (topic) => ask((admin) => topicIdOf(admin, topic)),
+      isLive: !stored,
+      queues: /** @type {import('../tabs/cluster-tab.js').ClusterTab} */ (from)[QUEUE_LINK]?.queues,
+      description: `the running cluster ${clusterId}`,
+      warnings,
+      failed: new AbortController().signal,
+      check: async () => {},
+      close: async () => {},
+      ...stored,
+    }
+  } catch (error) {
+    await stored?.close()
+    throw stored?.failed.reason ?? error
+  }
+}
+
+/** Undefined unless it is a folder or a snapshot. @param {unknown} from @param {Opening} opening */
+async function openStored(from, opening) {
+  const bytes = asBytes(from)
+  if (bytes) return openSnapshotSource(bytes, opening)
+  const url = tagOf(from) === 'URL' ? /** @type {URL} */ (from) : undefined
+  const path = typeof from === 'string' && !from.includes('\0') ? from : url?.protocol === 'file:' && url
+  if (!openPath || !path) return undefined
+  const opened = await openPath(path)
+  return opened.kind === 'folder' ? openFolderSource(opened, opening) : openSnapshotSource(opened, opening)
+}
+
+/** @param {unknown} from */
+function kafkaOf(from) {
+  const cluster = /** @type {{ kafka?: (options: object) => unknown } | null} */ (from)
+  const kafka = typeof cluster?.kafka === 'function' ? cluster.kafka(CLIENT) : from
+  if (kafka instanceof Kafka) return kafka
+  const path = openPath ? ', or the path of a data folder or a snapshot' : '. A path works only in Node'
+  throw new TabmqOptionError('from', `must be a cluster, what connectKafka returns, the bytes of a snapshot${path}`)
+}
