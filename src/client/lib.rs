@@ -39,7 +39,7 @@ pub use admin::{
 pub use assignor::{Assignor, Strategy};
 pub use broker_watch::BrokerWatch;
 pub use consumer::{Consumer, ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply, GroupProtocol};
-pub use copier::{Copier, CopierCall, CopierReply, ReadBatches};
+pub use copier::{BatchCall, BatchClient, BatchReply, Copier, CopierCall, CopierReply, ReadBatches, Writes};
 pub use fetcher::{EARLIEST, FetchedBatch, LATEST};
 pub use net::{ConnId, NetError, NetOutput, PartitionMeta};
 pub use partitioner::{Partitioner, murmur2, partition_of_key};

@@ -18,6 +18,7 @@
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
 mod checkpoint;
+pub mod copy;
 mod extent;
 mod fault;
 mod index;

@@ -1,4 +1,4 @@
-//! Exports and imports topics in the page, in Kafka's file formats (`files`), through `client::Copier`.
+//! Exports and imports topics in the page, in Kafka's file formats (`files`), through `client::BatchClient`.
 //! `www/sdk/files/topic-files.js` calls this module and stores the files; this module holds at most one response or one file in
 //! memory.
 
@@ -6,42 +6,19 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use bytes::Bytes;
-use js_sys::{Array, Float64Array, Function, Object, Promise, Uint8Array};
+use js_sys::{Array, Float64Array, Object, Uint8Array};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::types::{Offset, PartitionIndex, TopicName};
-use tabmq_client::{Copier, CopierCall, CopierReply, ReadBatches};
-use tabmq_files::{FileError, PartitionWriter, Piece, TopicReader, log_end, without};
+use tabmq_client::{BatchCall, BatchClient, BatchReply, CopierCall, CopierReply, ReadBatches};
+use tabmq_files::{FileError, PartitionWriter, Piece, TopicReader};
 
-use super::args::FromJs;
-use super::client::{Engine, coded_object, ms, set};
-
-/// The client of one export or import.
-#[wasm_bindgen]
-pub struct CopierHost {
-    engine: Rc<Engine<Copier>>,
-}
+use super::client::{Engine, coded_object, set};
+use super::copier::CopierHost;
 
 #[wasm_bindgen]
 impl CopierHost {
-    /// Opens no connection yet. `patience_ms`: a call fails if it makes no progress for this long.
-    #[wasm_bindgen(constructor)]
-    pub fn new(
-        client: &JsValue,
-        patience_ms: u32,
-        connect: Function,
-        transactional_id: Option<String>,
-    ) -> Result<CopierHost, JsValue> {
-        let copier = Copier::new(FromJs::from_js(client)?, ms(patience_ms), transactional_id);
-        Ok(CopierHost { engine: Engine::new(copier, connect, |_| ()) })
-    }
-
-    /// The cluster was closed. Every call fails from now on, with this reason.
-    pub fn end(&self, reason: &str) {
-        self.engine.end(reason);
-    }
-
     /// Begins the export of a partition. `segment_bytes`: maximum size of a segment's .log file.
     pub fn export(&self, topic: &str, partition: i32, segment_bytes: f64) -> PartitionExport {
         PartitionExport {
@@ -53,63 +30,12 @@ impl CopierHost {
             end: Cell::new(None),
         }
     }
-
-    /// Makes one fetch from `offset` on, or from the log start without one. Resolves with `{ bytes, offset, logStart,
-    /// highWatermark }`. `bytes`: the batches as stored; the last one may be incomplete.
-    pub fn read(
-        &self,
-        topic: &str,
-        partition: i32,
-        offset: Option<f64>,
-        bytes_max: i32,
-        patience_ms: u32,
-    ) -> Promise {
-        let call = CopierCall::Read {
-            topic: TopicName::from(topic),
-            partition,
-            from: offset.map(|offset| Offset(offset as i64)),
-            bytes_max: Some(bytes_max),
-            patience: Some(ms(patience_ms)),
-        };
-        self.engine.promise(call, |reply| {
-            let CopierReply::Read(read) = reply else { return JsValue::NULL };
-            let object = Object::new();
-            set(&object, "bytes", &Uint8Array::from(read.bytes.as_ref()));
-            set(&object, "offset", &(read.from.0 as f64).into());
-            set(&object, "logStart", &(read.log_start.0 as f64).into());
-            set(&object, "highWatermark", &(read.high_watermark.0 as f64).into());
-            object.into()
-        })
-    }
-
-    /// Appends the batches of a .log file with acks=all, without those that begin at the offsets `left_out`. Resolves with true
-    /// if each batch got its old offset.
-    pub fn append(&self, topic: &str, partition: i32, log: Uint8Array, left_out: Vec<f64>) -> Promise {
-        let topic = TopicName::from(topic);
-        let log = Bytes::from(log.to_vec());
-        let left_out = left_out.into_iter().map(|offset| Offset(offset as i64)).collect();
-        let batches = without(&log.slice(..log_end(&log)), &left_out);
-        self.engine.promise(CopierCall::Append { topic, partition, batches }, |reply| {
-            matches!(reply, CopierReply::Appended { offsets_kept: true }).into()
-        })
-    }
-
-    /// Ends the transaction of the appends so far. Resolves when the partition has the marker.
-    #[wasm_bindgen(js_name = endTransaction)]
-    pub fn end_transaction(&self, topic: &str, partition: i32, commit: bool) -> Promise {
-        self.engine.done(CopierCall::End { topic: TopicName::from(topic), partition, commit })
-    }
-
-    /// Closes the connections.
-    pub fn close(&self) -> Promise {
-        self.engine.done(CopierCall::Close)
-    }
 }
 
 /// The export of one partition, from its log start to the high watermark at the first read.
 #[wasm_bindgen]
 pub struct PartitionExport {
-    engine: Rc<Engine<Copier>>,
+    engine: Rc<Engine<BatchClient>>,
     topic: TopicName,
     partition: i32,
     segment_bytes: u64,
@@ -129,8 +55,9 @@ impl PartitionExport {
         };
         let (topic, partition) = (self.topic.clone(), self.partition);
         let call = CopierCall::Read { topic, partition, from, bytes_max: None, patience: None };
-        let reply = Rc::clone(&self.engine).call(call).await?;
-        let CopierReply::Read(ReadBatches { bytes, from, high_watermark, .. }) = reply else {
+        let reply = Rc::clone(&self.engine).call(BatchCall::Basic(call)).await?;
+        let BatchReply::Basic(CopierReply::Read(ReadBatches { bytes, from, high_watermark, .. })) = reply
+        else {
             return Ok(None);
         };
         let end = self.end.get().unwrap_or(high_watermark);

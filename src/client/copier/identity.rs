@@ -2,14 +2,19 @@
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{ProducerEpoch, ProducerId, TopicName};
-use tabmq_protocol::messages::TransactionalId;
+use tabmq_base::types::{Offset, ProducerEpoch, ProducerId, TopicName};
+use tabmq_protocol::batch::sequence_after;
+use tabmq_protocol::messages::txn_offset_commit_request::{
+    TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
+};
+use tabmq_protocol::messages::{self, AddOffsetsToTxnRequest, TransactionalId, TxnOffsetCommitRequest};
 use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes};
 
-use super::super::NetError;
 use super::super::coordinator::{Coordinator, KeyType, Turn};
 use super::super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, TransactionProtocol};
 use super::super::transactional::{Writer, error_of, version_max};
+use super::super::{NetError, wire_topic};
+use super::calls::Writes;
 
 /// Kafka's default of `transaction.max.timeout.ms`. A transaction may span a whole partition.
 const TRANSACTION_TIMEOUT_MS: i32 = 900_000;
@@ -23,6 +28,10 @@ enum Phase {
     Ready,
     /// Adds a partition to a classic transaction.
     Adding((TopicName, i32)),
+    /// Adds the group of `offsets` to a classic transaction.
+    AddingGroup,
+    /// Sends `offsets` to their group's coordinator. The commit follows.
+    SendingOffsets,
     /// The coordinator answers EndTxn before it writes the marker. It answers the same request a second time only after
     /// that, and then the next batch gets the offset after the marker.
     Ending {
@@ -34,10 +43,16 @@ enum Phase {
 /// See the file's head.
 #[derive(Debug)]
 pub(super) struct Identity {
-    pub transactional_id: Option<TransactionalId>,
+    transactional_id: Option<TransactionalId>,
+    /// True for `Writes::AtBaseOffsets`.
+    numbers_by_offset: bool,
     /// The next sequence number of each partition.
-    pub sequences: SortedMap<(TopicName, i32), i32>,
+    sequences: SortedMap<(TopicName, i32), i32>,
+    /// True if the coordinator may have an open transaction.
+    is_open: bool,
     coordinator: Option<Coordinator>,
+    group_coordinator: Option<Coordinator>,
+    offsets: Vec<TxnOffsetCommitRequestTopic>,
     request_timeout: Duration,
     /// Halved until the coordinator allows it.
     transaction_timeout_ms: i32,
@@ -56,7 +71,11 @@ impl Identity {
         Self {
             coordinator: transactional_id.clone().map(coordinator),
             transactional_id: transactional_id.map(|id| TransactionalId(StrBytes::from_string(id))),
+            numbers_by_offset: false,
             sequences: SortedMap::new(),
+            is_open: false,
+            group_coordinator: None,
+            offsets: Vec::new(),
             request_timeout,
             transaction_timeout_ms: TRANSACTION_TIMEOUT_MS,
             phase: Phase::New,
@@ -74,6 +93,34 @@ impl Identity {
         (self.phase == Phase::Ready).then_some((ProducerId(self.id), ProducerEpoch(self.epoch)))
     }
 
+    pub fn set_writes(&mut self, writes: Writes) {
+        match writes {
+            Writes::InTransactions(timeout) => self.transaction_timeout_ms = timeout.as_millis() as i32,
+            Writes::AtBaseOffsets => self.numbers_by_offset = true,
+        }
+    }
+
+    /// The transactional id, if batches belong to a transaction.
+    pub fn transaction(&self) -> Option<&TransactionalId> {
+        self.transactional_id.as_ref().filter(|_| !self.numbers_by_offset)
+    }
+
+    /// The producer id, epoch and sequence number of a partition's next batch.
+    pub fn number_batch(
+        &mut self,
+        place: &(TopicName, i32),
+        base_offset: Offset,
+        records: i32,
+    ) -> (ProducerId, ProducerEpoch, i32) {
+        if self.numbers_by_offset {
+            // Sequence numbers wrap to 0.
+            return (ProducerId(self.id), ProducerEpoch(0), (base_offset.0 & i64::from(i32::MAX)) as i32);
+        }
+        let next = self.sequences.entry(place.clone()).or_default();
+        let sequence = std::mem::replace(next, sequence_after(*next, records));
+        (ProducerId(self.id), ProducerEpoch(self.epoch), sequence)
+    }
+
     /// The newest version of Produce to use.
     pub fn produce_version(&self) -> i16 {
         self.protocol.version_max(ApiKey::Produce)
@@ -81,19 +128,45 @@ impl Identity {
 
     /// Batches are to be written to this partition. `producer` waits until the transaction has it.
     pub fn writes_to(&mut self, topic: &TopicName, partition: i32) {
+        if self.phase != Phase::Ready || self.transaction().is_none() {
+            return;
+        }
+        self.is_open = true;
         let place = (topic.clone(), partition);
-        let is_classic = self.protocol == TransactionProtocol::Classic;
-        if is_classic && self.phase == Phase::Ready && !self.sequences.contains_key(&place) {
+        if self.protocol == TransactionProtocol::Classic && !self.sequences.contains_key(&place) {
             self.phase = Phase::Adding(place);
         }
     }
 
     /// Begins to end the open transaction, if there is one.
     pub fn end(&mut self, commit: bool) {
-        if self.coordinator.is_some() && !self.sequences.is_empty() {
+        if std::mem::take(&mut self.is_open) {
             self.sequences.clear();
-            self.phase = Phase::Ending { commit, is_decided: false };
+            (self.phase, self.asked) = (Phase::Ending { commit, is_decided: false }, None);
         }
+    }
+
+    /// Begins to commit offsets of a group, and then the transaction. There must be a `producer`.
+    pub fn commit_with(&mut self, group: String, topic: &TopicName, offsets: &[(i32, Offset)]) {
+        if self.group_coordinator.as_ref().is_none_or(|known| known.group_id().as_str() != group) {
+            self.group_coordinator = Some(Coordinator::new(KeyType::Group, group, self.request_timeout));
+        }
+        let partitions = offsets.iter().map(|(partition, offset)| {
+            TxnOffsetCommitRequestPartition::default()
+                .with_partition_index(*partition)
+                .with_committed_offset(offset.0)
+        });
+        let topic = TxnOffsetCommitRequestTopic::default().with_name(wire_topic(topic.as_str()));
+        self.offsets = vec![topic.with_partitions(partitions.collect())];
+        self.is_open = true;
+        let is_classic = self.protocol == TransactionProtocol::Classic;
+        self.phase = if is_classic { Phase::AddingGroup } else { Phase::SendingOffsets };
+    }
+
+    /// The coordinator that gets the request of this phase.
+    fn addressee(&mut self) -> Option<&mut Coordinator> {
+        if self.phase == Phase::SendingOffsets { &mut self.group_coordinator } else { &mut self.coordinator }
+            .as_mut()
     }
 
     /// Sends the request that is due.
@@ -103,18 +176,33 @@ impl Identity {
         }
         let transactional_id = self.transactional_id.clone();
         let writer = Writer { transactional_id, producer_id: self.id, epoch: self.epoch };
+        let group = self.group_coordinator.as_ref().map(Coordinator::group_id).unwrap_or_default();
         let body = match &self.phase {
             Phase::Ready => return,
             Phase::New => writer.init(self.transaction_timeout_ms),
             Phase::Adding(place) => writer.add_partitions([place].into_iter()),
+            Phase::AddingGroup => AddOffsetsToTxnRequest::default()
+                .with_transactional_id(writer.transactional_id.unwrap_or_default())
+                .with_producer_id(messages::ProducerId(self.id))
+                .with_producer_epoch(self.epoch)
+                .with_group_id(group)
+                .into(),
+            Phase::SendingOffsets => TxnOffsetCommitRequest::default()
+                .with_transactional_id(writer.transactional_id.unwrap_or_default())
+                .with_producer_id(messages::ProducerId(self.id))
+                .with_producer_epoch(self.epoch)
+                .with_group_id(group)
+                .with_topics(self.offsets.clone())
+                .into(),
             Phase::Ending { commit, .. } => writer.end(*commit),
         };
         let version_max = version_max(self.protocol, body.key());
-        self.asked = match &mut self.coordinator {
-            None => Some(net.send_to_any(now, body, version_max, self.request_timeout)),
+        let timeout = self.request_timeout;
+        self.asked = match self.addressee() {
+            None => Some(net.send_to_any(now, body, version_max, timeout)),
             Some(coordinator) => {
                 coordinator.find(now, net);
-                Turn { now, net, coordinator }.ask(Lane::Meta, body, version_max, self.request_timeout)
+                Turn { now, net, coordinator }.ask(Lane::Meta, body, version_max, timeout)
             }
         };
     }
@@ -128,7 +216,8 @@ impl Identity {
         result: Result<Response, NetError>,
     ) -> Option<ErrorCode> {
         if self.asked.take_if(|asked| *asked == tag).is_none() {
-            self.coordinator.as_mut()?.on_response(now, net, tag, result);
+            let mut coordinators = self.coordinator.iter_mut().chain(&mut self.group_coordinator);
+            coordinators.find(|coordinator| coordinator.finds(tag))?.on_response(now, net, tag, result);
             return None;
         }
         let (id, epoch) = match &result {
@@ -145,6 +234,8 @@ impl Identity {
                 self.sequences.insert(place.clone(), 0);
                 self.phase = Phase::Ready;
             }
+            (None, Phase::AddingGroup) => self.phase = Phase::SendingOffsets,
+            (None, Phase::SendingOffsets) => self.end(true),
             (None, Phase::Ending { .. }) if self.protocol == TransactionProtocol::Classic => {
                 self.phase = Phase::New;
             }
@@ -164,7 +255,7 @@ impl Identity {
             }
             (Some(error), _) if error.is_retriable() => {
                 self.ask_at = self.backoff.retry_at(now, Pace::REQUEST, net.salt());
-                self.coordinator.as_mut()?.lost(now);
+                self.addressee()?.lost(now);
             }
             (error, _) => return error,
         }
@@ -173,7 +264,7 @@ impl Identity {
 
     /// When `act` has something to do, while there is no `producer`.
     pub fn next_deadline(&self) -> Option<Instant> {
-        match &self.coordinator {
+        match if self.phase == Phase::SendingOffsets { &self.group_coordinator } else { &self.coordinator } {
             _ if self.asked.is_some() => None,
             Some(coordinator) if !coordinator.is_known() => coordinator.next_deadline(),
             _ => Some(self.ask_at),

@@ -13,5 +13,4 @@ export {
 } from './consumer/index.js'
 export { BatchReader, decodeBatches, inspectBatch } from './batches.js'
 export { Kafka } from './kafka.js'
-export { hasRecords } from './remaining-records.js'
 export { clientOf, lend } from './worker-client.js'

@@ -1,3 +1,4 @@
 // Kafka clusters that tabmq does not run, and the mirror between two clusters.
+export { RecordCopier } from './copier/index.js'
 export { mirror } from './mirror.js'
 export { connectKafka } from './remote-kafka.js'

@@ -1,0 +1,611 @@
+//! The client that reads and writes whole record batches.
+//!
+//! A read is one `Fetch` of one partition, after a `ListOffsets` if it begins at the log start offset. An append sends
+//! the batches in order, at most five in flight, under the copier's own producer id. The batches' own sequence numbers
+//! belong to another producer, and without sequence numbers a retry after a lost response would write a batch twice. A
+//! compacted batch that no leader accepts is sent as a new batch of the same records. After a failure the copier first
+//! waits for all responses, then sends the unacknowledged batches again.
+//!
+//! A copier with a transactional id writes in a transaction, from its first append until `End` or `Commit`, unless
+//! `Init` says otherwise.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use bytes::{Bytes, BytesMut};
+
+use tabmq_base::coded;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, TopicName};
+use tabmq_files::copy::Committed;
+use tabmq_files::{is_producible, rewrite};
+use tabmq_protocol::batch::{
+    BatchError, BatchHeader, batches, set_base_offset, set_leader_epoch, set_producer,
+};
+use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
+use tabmq_protocol::messages::fetch_response::PartitionData;
+use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use tabmq_protocol::messages::{
+    self, FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse, ProduceRequest,
+    ProduceResponse,
+};
+use tabmq_protocol::{Aborted, ErrorCode, Response};
+
+use super::super::net::{Backoff, Lane, Net, Pace, RETRY, Tag};
+use super::super::{
+    CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError, Outbox,
+    not_before, wire_topic,
+};
+use super::calls::{BatchCall, BatchReply, CopierCall, CopierReply, ReadBatches};
+use super::identity::Identity;
+use super::polls::{FETCH_VERSION_MAX, Polls};
+
+/// The size of one fetch, in bytes.
+const FETCH_BYTES: i32 = 1024 * 1024;
+/// How long a fetch may wait for the first byte: the leader may have to read it from storage.
+const FETCH_WAIT: Duration = Duration::from_millis(100);
+const MOMENT: Duration = Duration::from_millis(5);
+/// A broker remembers a producer's last five batches and recognizes duplicates of them.
+const IN_FLIGHT_MAX: usize = 5;
+const EARLIEST: i64 = -2;
+const DONE: BatchReply = BatchReply::Basic(CopierReply::Done);
+
+/// See the file's head.
+#[derive(Debug)]
+pub struct BatchClient {
+    now: Instant,
+    /// A call fails when it makes no progress for this long.
+    patience: Duration,
+    request_timeout: Duration,
+    net: Net,
+    out: Outbox<BatchReply, ()>,
+    tasks: SortedMap<CallId, Task>,
+    identity: Identity,
+    polls: Polls,
+    closed: bool,
+}
+
+#[derive(Debug)]
+struct Task {
+    topic: TopicName,
+    partition: i32,
+    work: Work,
+    deadline: Instant,
+    retry_at: Instant,
+    backoff: Backoff,
+    last_error: Option<ClientError>,
+}
+
+#[derive(Debug)]
+enum Work {
+    Read(Read),
+    Append(Append),
+    /// These wait for `Identity`.
+    Init,
+    End,
+}
+
+#[derive(Debug)]
+struct Read {
+    /// `None` while the log start offset is looked up.
+    from: Option<Offset>,
+    /// True if a read fails below the log start offset.
+    is_exact: bool,
+    /// The range of `ReadCommitted`.
+    committed: Option<Range<Offset>>,
+    bytes_max: i32,
+    asked: Option<Tag>,
+}
+
+#[derive(Debug)]
+struct Append {
+    batches: Bytes,
+    /// How many bytes of `batches` are already in `sent`.
+    taken: usize,
+    /// Batches that are not acknowledged yet, in order.
+    sent: VecDeque<Sent>,
+    /// 1 until the first batch is acknowledged. A leader lets a new producer begin with any sequence number, so it could
+    /// refuse the first batch and take the second.
+    in_flight_max: usize,
+    /// True after a failure, until every request in flight is answered.
+    recovering: bool,
+    offsets_kept: bool,
+}
+
+#[derive(Debug)]
+struct Sent {
+    bytes: Bytes,
+    base: Offset,
+    tag: Option<Tag>,
+    acked: bool,
+}
+
+impl Client for BatchClient {
+    type Call = BatchCall;
+    type Reply = BatchReply;
+    type Event = ();
+
+    fn take(&mut self, now: Instant, input: ClientInput<BatchCall>) {
+        self.now = now;
+        if let Some((id, call)) = self.net.take(now, input) {
+            self.call(now, id, call);
+        }
+    }
+
+    fn turn(&mut self, now: Instant) {
+        self.net.tick(now);
+        while let Some((tag, result)) = self.net.pop_result(now) {
+            self.on_result(now, tag, result);
+        }
+        for id in self.tasks.keys().copied().collect::<Vec<_>>() {
+            let Some(mut task) = self.tasks.remove(&id) else { continue };
+            if task.deadline <= now {
+                let late = || {
+                    ClientError::of(
+                        FailureKind::Timeout,
+                        coded!("unanswered", "The brokers did not answer in time."),
+                    )
+                };
+                let error = task.last_error.take().unwrap_or_else(late);
+                self.out.reply(id, Err(task.locate(error)));
+                continue;
+            }
+            match self.proceed(now, &mut task) {
+                None => drop(self.tasks.insert(id, task)),
+                Some(reply) => self.out.reply(id, Ok(reply)),
+            }
+        }
+        for id in self.polls.finished(now) {
+            self.out.reply(id, Ok(DONE));
+        }
+    }
+
+    fn poll_output(&mut self) -> ClientOutput<BatchReply, ()> {
+        self.out
+            .pop(&mut self.net)
+            .unwrap_or_else(|| ClientOutput::Wait(not_before(self.now, self.next_deadline())))
+    }
+}
+
+impl BatchClient {
+    /// A copier whose calls fail when they make no progress for `patience`.
+    pub fn new(options: ClientOptions, patience: Duration, transactional_id: Option<String>) -> Self {
+        let request_timeout = options.request_timeout.min(patience);
+        let mut net = Net::new(options.client_id.clone(), options.bootstrap.clone(), options.request_timeout);
+        net.forbid_creation();
+        Self {
+            now: Instant::default(),
+            patience,
+            request_timeout,
+            net,
+            out: Outbox::default(),
+            tasks: SortedMap::new(),
+            identity: Identity::new(transactional_id, request_timeout),
+            polls: Polls::default(),
+            closed: false,
+        }
+    }
+
+    fn call(&mut self, now: Instant, id: CallId, call: BatchCall) {
+        if self.closed && !matches!(call, BatchCall::Basic(CopierCall::Close)) {
+            return self.out.reply(
+                id,
+                Err(ClientError::of(FailureKind::Closed, coded!("clientClosed", "The copier is closed."))),
+            );
+        }
+        let mut allowed = self.patience;
+        let (topic, partition, work) = match call {
+            BatchCall::Basic(CopierCall::Read { topic, partition, from, bytes_max, patience }) => {
+                let bytes_max = bytes_max.map_or(FETCH_BYTES, |bytes| bytes.clamp(1, FETCH_BYTES));
+                allowed = patience.unwrap_or(allowed);
+                let read = Read { from, is_exact: from.is_some(), committed: None, bytes_max, asked: None };
+                (topic, partition, Work::Read(read))
+            }
+            BatchCall::ReadCommitted { topic, partition, offsets } => {
+                let (from, committed) = (Some(offsets.start), Some(offsets));
+                let read = Read { from, is_exact: false, committed, bytes_max: FETCH_BYTES, asked: None };
+                (topic, partition, Work::Read(read))
+            }
+            BatchCall::Basic(CopierCall::Append { topic, partition, batches }) => {
+                let append = Append {
+                    batches,
+                    taken: 0,
+                    sent: VecDeque::new(),
+                    in_flight_max: 1,
+                    recovering: false,
+                    offsets_kept: true,
+                };
+                (topic, partition, Work::Append(append))
+            }
+            BatchCall::Basic(CopierCall::End { topic, partition, commit }) => {
+                self.identity.end(commit);
+                (topic, partition, Work::End)
+            }
+            BatchCall::Commit { group, topic, offsets } => {
+                self.identity.commit_with(group, &topic, &offsets);
+                (topic, 0, Work::End)
+            }
+            BatchCall::Init(writes) => {
+                self.identity.set_writes(writes);
+                (TopicName::from(""), 0, Work::Init)
+            }
+            BatchCall::Poll { topic, offsets } => {
+                return self.polls.begin(now, &mut self.net, id, (&topic, &offsets), self.request_timeout);
+            }
+            BatchCall::Basic(CopierCall::Close) => return self.close(id),
+        };
+        if !matches!(work, Work::Init) {
+            self.net.want_topic(now, &topic);
+        }
+        let deadline = now + allowed;
+        let backoff = Backoff::default();
+        let task = Task { topic, partition, work, deadline, retry_at: now, backoff, last_error: None };
+        self.tasks.insert(id, task);
+    }
+
+    fn close(&mut self, id: CallId) {
+        self.closed = true;
+        self.net.close();
+        let tasks = std::mem::take(&mut self.tasks);
+        for task in tasks.keys().copied().chain(self.polls.end_all()) {
+            self.out.reply(
+                task,
+                Err(ClientError::of(
+                    FailureKind::Closed,
+                    coded!("closedFirst", "The copier was closed first."),
+                )),
+            );
+        }
+        self.out.reply(id, Ok(DONE));
+    }
+
+    fn next_deadline(&self) -> Option<Instant> {
+        self.tasks.values().fold(
+            earliest(self.net.next_deadline(), self.polls.next_deadline()),
+            |next, task| {
+                let retry = match &task.work {
+                    Work::Read(read) => read.asked.is_none().then_some(task.retry_at),
+                    Work::Append(append) if self.identity.producer().is_some() => {
+                        append.sent.iter().all(|sent| sent.tag.is_none()).then_some(task.retry_at)
+                    }
+                    Work::Append(_) | Work::Init | Work::End => self.identity.next_deadline(),
+                };
+                earliest(next, Some(retry.map_or(task.deadline, |at| at.min(task.deadline))))
+            },
+        )
+    }
+
+    /// Sends the task's next requests. Gives the result when the task is finished.
+    fn proceed(&mut self, now: Instant, task: &mut Task) -> Option<BatchReply> {
+        if matches!(&task.work, Work::Append(append) if !append.batches.is_empty()) {
+            self.identity.writes_to(&task.topic, task.partition);
+        }
+        match &task.work {
+            Work::Read(_) => {}
+            Work::Append(append) if append.sent.is_empty() && append.taken == append.batches.len() => {
+                return Some(BatchReply::Basic(CopierReply::Appended { offsets_kept: append.offsets_kept }));
+            }
+            _ if self.identity.producer().is_none() => {
+                self.identity.act(now, &mut self.net);
+                return None;
+            }
+            Work::Append(_) => {}
+            Work::Init => return self.identity.producer().map(|(id, epoch)| BatchReply::Producer(id, epoch)),
+            Work::End => return Some(DONE),
+        }
+        if task.retry_at > now {
+            return None;
+        }
+        let error = self.net.topic(&task.topic).and_then(|topic| topic.error);
+        let error = error.or_else(|| self.net.partition_error(&task.topic, task.partition));
+        let Some(leader) = self.net.leader(&task.topic, task.partition) else {
+            task.last_error = error.map(|error| ClientError::protocol(error, None));
+            task.retry_at = now + RETRY;
+            if error.is_some_and(|error| !error.is_retriable()) {
+                task.deadline = now;
+            }
+            self.net.refresh_soon(now);
+            return None;
+        };
+        match &mut task.work {
+            Work::Read(Read { asked: Some(_), .. }) | Work::Init | Work::End => {}
+            Work::Read(read) => {
+                let (topic, partition) = (&task.topic, task.partition);
+                read.asked = Some(match read.from {
+                    None => self.send_list_offsets(now, leader, topic, partition),
+                    Some(from) => self.send_fetch(now, leader, topic, partition, from, read),
+                });
+            }
+            Work::Append(_) => self.send_batches(now, leader, task),
+        }
+        None
+    }
+
+    fn send_list_offsets(&mut self, now: Instant, to: BrokerId, topic: &TopicName, partition: i32) -> Tag {
+        let asked = ListOffsetsPartition::default().with_partition_index(partition).with_timestamp(EARLIEST);
+        let topic =
+            ListOffsetsTopic::default().with_name(wire_topic(topic.as_str())).with_partitions(vec![asked]);
+        let body =
+            ListOffsetsRequest::default().with_replica_id(messages::BrokerId(-1)).with_topics(vec![topic]);
+        self.net.send(now, to, Lane::Meta, body.into(), 10, self.request_timeout)
+    }
+
+    fn send_fetch(
+        &mut self,
+        now: Instant,
+        to: BrokerId,
+        topic: &TopicName,
+        partition: i32,
+        from: Offset,
+        read: &Read,
+    ) -> Tag {
+        let bytes_max = read.bytes_max;
+        let asked = FetchPartition::default()
+            .with_partition(partition)
+            .with_fetch_offset(from.0)
+            .with_partition_max_bytes(bytes_max);
+        let topic = FetchTopic::default().with_topic(wire_topic(topic.as_str())).with_partitions(vec![asked]);
+        let body = FetchRequest::default()
+            .with_max_wait_ms(FETCH_WAIT.as_millis() as i32)
+            .with_min_bytes(1)
+            .with_isolation_level(read.committed.is_some().into())
+            .with_max_bytes(bytes_max)
+            .with_session_epoch(-1)
+            .with_topics(vec![topic]);
+        self.net.send(now, to, Lane::Fetch, body.into(), FETCH_VERSION_MAX, self.request_timeout)
+    }
+
+    /// Sends the next batches, as many as may be in flight.
+    fn send_batches(&mut self, now: Instant, leader: BrokerId, task: &mut Task) {
+        if self.identity.producer().is_none() {
+            return;
+        }
+        let Work::Append(append) = &mut task.work else { return };
+        if append.recovering {
+            if append.sent.iter().any(|sent| sent.tag.is_some()) {
+                return;
+            }
+            append.recovering = false;
+        }
+        let place = (task.topic.clone(), task.partition);
+        while append.sent.len() < append.in_flight_max {
+            let rest = append.batches.get(append.taken..).unwrap_or_default();
+            let Some(found) = batches(rest).next() else { break };
+            let (header, range) = match found {
+                Ok(found) => found,
+                Err(error) => return task.refuse(now, &error),
+            };
+            append.taken += range.end;
+            let mut batch = append.batches.slice(append.taken - range.len()..append.taken);
+            if !is_producible(&header) {
+                match rewrite(&batch) {
+                    Ok(Some(rewritten)) => {
+                        batch = rewritten.bytes;
+                        append.offsets_kept &= rewritten.offsets_kept;
+                    }
+                    Ok(None) => continue,
+                    Err(error) => return task.refuse(now, &error),
+                }
+            }
+            let records = BatchHeader::parse(&batch).map_or(0, |header| header.record_count);
+            let producer = self.identity.number_batch(&place, header.base_offset, records);
+            let mut copy = BytesMut::from(batch.as_ref());
+            // As in any producer's batch: the leader sets the base offset and the leader epoch.
+            set_base_offset(&mut copy, Offset::ZERO);
+            set_leader_epoch(&mut copy, LeaderEpoch(-1));
+            set_producer(&mut copy, producer, self.identity.transaction().is_some());
+            let bytes = copy.freeze();
+            append.sent.push_back(Sent { bytes, base: header.base_offset, tag: None, acked: false });
+        }
+        for sent in append.sent.iter_mut().filter(|sent| sent.tag.is_none() && !sent.acked) {
+            let data = PartitionProduceData::default()
+                .with_index(task.partition)
+                .with_records(Some(sent.bytes.clone()));
+            let topic = TopicProduceData::default()
+                .with_name(wire_topic(task.topic.as_str()))
+                .with_partition_data(vec![data]);
+            let body = ProduceRequest::default()
+                .with_transactional_id(self.identity.transaction().cloned())
+                .with_acks(-1)
+                .with_timeout_ms(self.request_timeout.as_millis() as i32)
+                .with_topic_data(vec![topic]);
+            // The broker answers within its own timeout; this longer one is for a broker that does not answer at all.
+            let timeout = self.request_timeout + Duration::from_millis(500);
+            let version_max = self.identity.produce_version();
+            let tag = self.net.send(now, leader, Lane::Produce, body.into(), version_max, timeout);
+            sent.tag = Some(tag);
+        }
+    }
+
+    fn on_result(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
+        if self.polls.on_result(now, &mut self.net, tag, &result) {
+            return;
+        }
+        let waits = |task: &Task| match &task.work {
+            Work::Read(read) => read.asked == Some(tag),
+            Work::Append(append) => append.sent.iter().any(|sent| sent.tag == Some(tag)),
+            Work::Init | Work::End => false,
+        };
+        let Some(id) = self.tasks.iter().find(|(_, task)| waits(task)).map(|(id, _)| *id) else {
+            if let Some(error) = self.identity.on_response(now, &mut self.net, tag, result) {
+                for task in self.tasks.values_mut() {
+                    (task.deadline, task.last_error) = (now, Some(ClientError::protocol(error, None)));
+                }
+            }
+            return;
+        };
+        let Some(mut task) = self.tasks.remove(&id) else { return };
+        match task.take_result(tag, result) {
+            // Nothing to read yet. The pause keeps a broker that answers at once from being asked in a tight loop.
+            Ok(Progress::None) => task.retry_at = task.retry_at.max(now + MOMENT),
+            Ok(Progress::Some) => {
+                task.deadline = now + self.patience;
+                task.backoff = Backoff::default();
+            }
+            Ok(Progress::Done(reply)) => return self.out.reply(id, Ok(reply)),
+            // Damaged records stay damaged, and queues wait while their journal is exported.
+            Err(error)
+                if error.retriable() && error.kind != FailureKind::Protocol(ErrorCode::CorruptMessage) =>
+            {
+                task.retry_at = task.backoff.retry_at(now, Pace::REQUEST, self.net.salt());
+                task.last_error = Some(error);
+                self.net.refresh(now);
+            }
+            Err(error) => return self.out.reply(id, Err(task.locate(error))),
+        }
+        self.tasks.insert(id, task);
+    }
+}
+
+enum Progress {
+    None,
+    Some,
+    Done(BatchReply),
+}
+
+impl Task {
+    fn locate(&self, error: ClientError) -> ClientError {
+        if matches!(self.work, Work::Init) {
+            error
+        } else {
+            error.at(self.topic.as_str(), Some(self.partition))
+        }
+    }
+
+    /// The caller has checked the batches, so an unreadable one is an error of the call.
+    fn refuse(&mut self, now: Instant, error: &BatchError) {
+        self.deadline = now;
+        self.last_error = Some(ClientError::new(FailureKind::Invalid, format!("batches: {error}")));
+    }
+
+    fn take_result(&mut self, tag: Tag, result: Result<Response, NetError>) -> Result<Progress, ClientError> {
+        match &mut self.work {
+            Work::Read(read) => read.take_result(self.partition, result),
+            Work::Append(append) => append.take_result(tag, self.partition, result),
+            Work::Init | Work::End => Ok(Progress::None),
+        }
+    }
+}
+
+impl Read {
+    fn take_result(
+        &mut self,
+        partition: i32,
+        result: Result<Response, NetError>,
+    ) -> Result<Progress, ClientError> {
+        const OUT_OF_RANGE: ErrorCode = ErrorCode::OffsetOutOfRange;
+        self.asked = None;
+        match result.map_err(|error| ClientError::from(&error))? {
+            Response::ListOffsets(body) => {
+                let start = log_start(&body, partition)?;
+                if self.committed.as_ref().is_some_and(|wanted| start <= wanted.start) {
+                    return Err(ClientError::protocol(OUT_OF_RANGE, None));
+                }
+                self.from = Some(start);
+                Ok(Progress::None)
+            }
+            Response::Fetch(body) => match fetched(body, partition) {
+                Ok(data) => self.take_batches(data),
+                // The log start offset has moved.
+                Err(error) if error.kind == FailureKind::Protocol(OUT_OF_RANGE) && !self.is_exact => {
+                    self.from = None;
+                    Ok(Progress::None)
+                }
+                Err(error) => Err(error),
+            },
+            _ => Err(ClientError::from(&NetError::Undecodable)),
+        }
+    }
+
+    /// The batches of a response, or a request for more bytes if no batch was complete.
+    fn take_batches(&mut self, data: PartitionData) -> Result<Progress, ClientError> {
+        let (bytes, from) = (data.records.unwrap_or_default(), self.from.unwrap_or(Offset::ZERO));
+        let high_watermark = Offset(data.high_watermark);
+        let first = batches(&bytes).next();
+        if let Some(Range { end, .. }) = self.committed {
+            let aborted = Aborted::new(data.aborted_transactions.unwrap_or_default());
+            let committed = Committed::new(&bytes, from..end, aborted)
+                .map_err(|error| ClientError::protocol(error.code(), Some(&error.to_string())))?;
+            if committed.offsets.end > from || from >= end {
+                return Ok(Progress::Done(BatchReply::Committed(committed)));
+            }
+        } else if first.as_ref().is_some_and(Result::is_ok) || high_watermark <= from {
+            let read = ReadBatches { bytes, from, log_start: Offset(data.log_start_offset), high_watermark };
+            return Ok(Progress::Done(BatchReply::Basic(CopierReply::Read(read))));
+        }
+        if first.is_some() {
+            self.bytes_max = self.bytes_max.saturating_mul(2);
+        }
+        Ok(Progress::None)
+    }
+}
+
+fn log_start(body: &ListOffsetsResponse, partition: i32) -> Result<Offset, ClientError> {
+    let mut all = body.topics.iter().flat_map(|topic| &topic.partitions);
+    let data = all.find(|data| data.partition_index == partition);
+    let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
+    match ErrorCode::try_from_code(data.error_code) {
+        None => Ok(Offset(data.offset)),
+        Some(error) => Err(ClientError::protocol(error, None)),
+    }
+}
+
+fn fetched(body: FetchResponse, partition: i32) -> Result<PartitionData, ClientError> {
+    let mut all = body.responses.into_iter().flat_map(|topic| topic.partitions);
+    let data = all.find(|data| data.partition_index == partition);
+    let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
+    match ErrorCode::try_from_code(body.error_code).or(ErrorCode::try_from_code(data.error_code)) {
+        None => Ok(data),
+        Some(error) => Err(ClientError::protocol(error, None)),
+    }
+}
+
+impl Append {
+    fn take_result(
+        &mut self,
+        tag: Tag,
+        partition: i32,
+        result: Result<Response, NetError>,
+    ) -> Result<Progress, ClientError> {
+        let Some(index) = self.sent.iter().position(|sent| sent.tag == Some(tag)) else {
+            return Ok(Progress::None);
+        };
+        let Some(sent) = self.sent.get_mut(index) else { return Ok(Progress::None) };
+        sent.tag = None;
+        match result.map_err(|error| ClientError::from(&error)).and_then(|body| produced(&body, partition)) {
+            Ok(base) => {
+                sent.acked = true;
+                self.in_flight_max = IN_FLIGHT_MAX;
+                self.offsets_kept &= base == Some(sent.base);
+                while self.sent.pop_front_if(|sent| sent.acked).is_some() {}
+                Ok(Progress::Some)
+            }
+            Err(error) => {
+                self.recovering = true;
+                let out_of_order = FailureKind::Protocol(ErrorCode::OutOfOrderSequenceNumber);
+                // An earlier batch was refused or lost, and is sent again first.
+                let follows = error.kind == out_of_order && index > 0;
+                if follows { Ok(Progress::None) } else { Err(error) }
+            }
+        }
+    }
+}
+
+/// The base offset of an acknowledged batch; `None` for a duplicate whose offset the broker has forgotten.
+fn produced(body: &Response, partition: i32) -> Result<Option<Offset>, ClientError> {
+    let Response::Produce(ProduceResponse { responses, .. }) = body else {
+        return Err(ClientError::from(&NetError::Undecodable));
+    };
+    let mut all = responses.iter().flat_map(|topic| &topic.partition_responses);
+    let data = all.find(|data| data.index == partition);
+    let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
+    match ErrorCode::try_from_code(data.error_code) {
+        None => Ok((data.base_offset >= 0).then_some(Offset(data.base_offset))),
+        Some(ErrorCode::DuplicateSequenceNumber) => Ok(None),
+        Some(error) => {
+            Err(ClientError::protocol(error, data.error_message.as_ref().map(|message| message.as_str())))
+        }
+    }
+}

@@ -1,0 +1,123 @@
+// The clients that all topics of a migration share, and the limit on their work in flight.
+import { asking } from '../../platform/index.js'
+import { Kafka, topicIdOf } from '../../kafka/index.js'
+import { Checkpoints } from './checkpoints.js'
+
+/** A read or a write fails after this time without progress, in ms. */
+const PATIENCE_MS = 120_000
+/** The most partitions that are read at the same time. Each holds a few chunks in memory. */
+const PARTITIONS_MAX = 6
+/** A partition counts once for each this many bytes that its batches may have. */
+const BYTES_PER_SHARE = 2 << 20
+
+/**
+ * @typedef {Object} Parts
+ * @property {Kafka} source
+ * @property {Kafka} target
+ * @property {string} sourceId names the progress on the target
+ * @property {AbortSignal} [signal]
+ * @property {{ warn(text: string): void }} log
+ */
+
+export class Clients {
+  #parts
+  #closing = new AbortController()
+  /** @type {(() => Promise<void>)[]} */ #closers = []
+  /** @type {Promise<number> | undefined} */ #producerId
+  #freeShares = PARTITIONS_MAX
+  /** @type {{ shares: number, begin: () => void }[]} */ #waiting = []
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    this.#parts = parts
+    /** The group of the checkpoints, and the transactional id. */
+    this.id = `tabmq-migrate.${parts.sourceId}`
+    this.log = parts.log
+    this.signal = this.#closing.signal
+    this.source = { admin: parts.source.admin({ signal: this.signal }), batches: this.#open(parts.source) }
+    this.target = { admin: parts.target.admin({ signal: this.signal }), batches: this.#open(parts.target, this.id) }
+    parts.signal?.addEventListener('abort', this.#onAbort)
+    if (parts.signal?.aborted) this.#onAbort()
+  }
+
+  #onAbort = () => void this.close()
+
+  /** @param {Kafka} kafka @param {string} [transactionalId] */
+  #open(kafka, transactionalId) {
+    const { copier, close } = Kafka.openCopier(kafka, PATIENCE_MS, transactionalId)
+    this.#closers.push(close)
+    return copier
+  }
+
+  /** Opens an ordinary idempotent producer on the target. The caller must close it. */
+  openProducer() {
+    return Kafka.openCopier(this.#parts.target, PATIENCE_MS)
+  }
+
+  /** Prepares `target.batches` for appends, and resolves with its producer id. A dry run never calls this. */
+  producerId() {
+    return (this.#producerId ??= asking(() => this.target.batches.init()).then(([id]) => id))
+  }
+
+  /** Resolves with undefined if the target lacks the topic. @param {string} topic @param {string} sourceTopicId */
+  async checkpointsOf(topic, sourceTopicId) {
+    const { admin } = this.target
+    try {
+      return new Checkpoints(admin, this.id, topic, [sourceTopicId, await topicIdOf(admin, topic)])
+    } catch (error) {
+      if (error?.type !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+    }
+  }
+
+  /** Rejects with the signal's reason as soon as it is aborted. @template T @param {() => Promise<T>} work */
+  call(work) {
+    return asking(work, this.#parts.signal)
+  }
+
+  /**
+   * Calls `work` for each item, within the limit. After a failure it begins no further item and aborts `failed`.
+   * @template T, R @param {T[]} items @param {number} batchBytesMax
+   * @param {(item: T, failed: AbortSignal) => Promise<R>} work @returns {Promise<R[]>}
+   */
+  async forEach(items, batchBytesMax, work) {
+    const shares = Math.min(PARTITIONS_MAX, Math.ceil(batchBytesMax / BYTES_PER_SHARE))
+    const failing = new AbortController()
+    /** @type {R[]} */ const results = []
+    const entries = items.entries()
+    const worker = async () => {
+      for (const [at, item] of entries) {
+        await new Promise((resolve) => {
+          this.#waiting.push({ shares, begin: () => resolve(undefined) })
+          this.#admit()
+        })
+        try {
+          if (failing.signal.aborted) return
+          results[at] = await work(item, failing.signal)
+        } catch (error) {
+          return failing.abort(error)
+        } finally {
+          this.#freeShares += shares
+          this.#admit()
+        }
+      }
+    }
+    await Promise.all(Array.from({ length: PARTITIONS_MAX }, worker))
+    failing.signal.throwIfAborted()
+    return results
+  }
+
+  #admit() {
+    while (this.#waiting.length > 0 && this.#waiting[0].shares <= this.#freeShares) {
+      const [{ shares, begin }] = this.#waiting.splice(0, 1)
+      this.#freeShares -= shares
+      begin()
+    }
+  }
+
+  async close() {
+    this.#parts.signal?.removeEventListener('abort', this.#onAbort)
+    this.#closing.abort(this.#parts.signal?.reason)
+    const closed = this.#closers.splice(0).map((close) => close())
+    await Promise.allSettled([...closed, this.source.admin.disconnect(), this.target.admin.disconnect()])
+  }
+}

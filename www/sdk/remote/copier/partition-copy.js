@@ -1,0 +1,215 @@
+// Copies one partition into a partition that nobody else writes to, so that no consumer ever sees a record twice.
+//
+// It uses no transactions, because `read_uncommitted` would show an aborted one. Each batch has its target offset as its
+// sequence number, and all runs have the same producer id (`Writes` in src/client/copier/calls.rs). So the leader refuses
+// a batch if another run, or a killed run's request, has been faster. This run then finds its position again.
+import { KafkaJSNonRetriableError } from '../../base/index.js'
+import { asking } from '../../platform/index.js'
+import { decodeBatches } from '../../kafka/index.js'
+import { appendChunk, countRecords, hasRecords, readChunk } from './chunks.js'
+import { offsetsOf } from './topics.js'
+
+/** A leader forgets producers. So after this time without a write, its end offset is checked before the next one, in ms. */
+const IDLE_MS = 1000
+const READ_TIMEOUT_MS = 30_000
+
+/**
+ * @typedef {import('./chunks.js').Position} Position
+ * @typedef {import('./chunks.js').Chunk} Chunk
+ * @typedef {import('./checkpoints.js').Checkpoint} Checkpoint
+ * @typedef {import('./topics.js').Rules} Rules
+ * @typedef {{ low: number, stable: number, high: number }} Offsets
+ * @typedef {{ records: number, gone: number, matched: Position, translated: number[], difference?: Partial<Position> }} Outcome
+ * @typedef {Object} Writing
+ * @property {number} end the source offset to reach
+ * @property {import('./chunks.js').Packing} packing
+ * @property {import('./checkpoints.js').Checkpoints} checkpoints
+ * @property {AbortSignal} failed aborted when another partition has failed
+ * @property {(chunk: Chunk) => void} onWritten
+ */
+
+export class PartitionCopy {
+  #clients
+  #place
+  /** The source offset that corresponds to the target's offset 0. */ start = 0
+  /** The offsets after the last copied record. @type {Position} */ position = { source: 0, target: 0 }
+  /** The source's offsets that are left to copy. */ left = 0
+  /** True if the target has records after the copied ones. */ hasForeignRecords = false
+  /** Why nothing may be written. @type {string | undefined} */ conflict
+  /** True if this run has written to it. */ isWritten = false
+
+  /** @param {import('./clients.js').Clients} clients @param {import('./chunks.js').Place} place */
+  constructor(clients, place) {
+    this.#clients = clients
+    this.#place = place
+  }
+
+  get partition() {
+    return this.#place.partition
+  }
+
+  get name() {
+    return `partition ${this.#place.partition} of topic '${this.#place.topic}'`
+  }
+
+  /** @returns {Checkpoint} */
+  get checkpoint() {
+    return { start: this.start, position: this.position, pending: [] }
+  }
+
+  /**
+   * Finds out how far the partition has been copied. The arguments must have been read in their order here, because
+   * another run may be writing.
+   * @param {Checkpoint | undefined} stored @param {Offsets} target @param {Offsets} source @param {Rules} rules
+   */
+  async locate(stored, target, source, rules) {
+    const known = target.high > 0 || stored?.position.target ? stored : undefined
+    this.start = known?.start ?? source.low
+    this.position = known ? await this.#lastWritten(known, target.high) : { source: source.low, target: 0 }
+    // The checkpoint has expired, or a slower run has overwritten it.
+    if (this.position.target < target.stable && this.position.source < source.stable) {
+      const end = { source: source.stable, target: target.stable }
+      this.position = (await this.#compare(this.position, end, { ...rules, findsEnd: true })).matched
+    }
+    this.hasForeignRecords = this.position.target < target.high
+    const next = Math.max(this.position.source, source.low)
+    const mayHaveMore = target.high === 0 || source.stable < source.high
+    const hasMore = mayHaveMore || (await hasRecords(this.#clients.source.batches, this.#place, next, source.stable))
+    this.left = hasMore ? Math.max(0, source.high - next) : 0
+    const conflict = await this.#findConflict(target, source, rules)
+    this.conflict = conflict && `${conflict} To copy the topic anew, delete it on the target.`
+  }
+
+  /** @param {Offsets} target @param {Offsets} source @param {Rules} rules */
+  async #findConflict(target, source, rules) {
+    const { position, name } = this
+    if (target.high < position.target) return `The target has fewer records in ${name} than were copied.`
+    if (source.high < position.source) return `The source has fewer records in ${name} than were copied.`
+    if (position.target > 0) {
+      // Two copies of a data folder have the same ids, and may have got different records since.
+      const last = { source: position.source - 1, target: position.target - 1 }
+      if ((await this.#compare(last, position, { ...rules, removableBefore: Infinity })).difference)
+        return `Offset ${last.source} in ${name} of the source does not have the record that was copied from there.`
+    }
+    if (!this.hasForeignRecords || this.left === 0) return undefined
+    return position.target > 0
+      ? `The target has other records in ${name} from offset ${position.target} on, so the source's remaining records can't follow the copied ones.`
+      : `The target already has records in ${name}, and they are not known to be from this source.`
+  }
+
+  /** The end of the last pending batch that the target has got. @param {Checkpoint} checkpoint @param {number} high */
+  async #lastWritten({ position, producer, pending }, high) {
+    const { topic, partition } = this.#place
+    /** @param {number} [offset] the log start offset by default @returns {Promise<{ bytes: Uint8Array, offset: number }>} */
+    const read = (offset) =>
+      asking(() => this.#clients.target.batches.read(topic, partition, offset, 1, READ_TIMEOUT_MS))
+    let end = position.target
+    while (end < Math.min(high, pending.at(-1)?.target ?? 0)) {
+      const { bytes, offset } = await read(end).catch((error) => {
+        if (error.type !== 'OFFSET_OUT_OF_RANGE') throw error
+        return read()
+      })
+      const [batch] = decodeBatches(bytes)
+      end = Math.max(end, offset)
+      if (!batch || batch.producerId !== producer) break
+      end = batch.lastOffset + 1
+    }
+    return pending.filter(({ target }) => target <= end).at(-1) ?? position
+  }
+
+  /** Resolves with false if somebody else has written to the target. Call `locate` again then. @param {Writing} writing */
+  async write(writing) {
+    const { target } = this.#clients
+    const { topic, partition } = this.#place
+    let chunk = await this.#prepare(this.position, [], writing)
+    for (let writtenAt = -Infinity; chunk.records > 0;) {
+      writing.failed.throwIfAborted()
+      if (Date.now() - writtenAt > IDLE_MS) {
+        const ends = await offsetsOf(target.admin, topic, 'highWatermark', [partition])
+        if (ends[partition] !== this.position.target) return false
+      }
+      const after = chunk.ends[chunk.ends.length - 1]
+      const [appended, prepared] = await Promise.allSettled([
+        appendChunk(target.batches, this.#place, chunk).finally(() => (writtenAt = Date.now())),
+        this.#prepare({ source: chunk.next, target: after.target }, chunk.ends, writing),
+      ])
+      if (appended.status === 'rejected' && appended.reason.type !== 'OUT_OF_ORDER_SEQUENCE_NUMBER')
+        throw appended.reason
+      if (appended.status === 'rejected' || !appended.value) return false
+      this.position = after
+      this.isWritten = true
+      this.left = Math.max(0, writing.end - chunk.next)
+      writing.onWritten(chunk)
+      if (prepared.status === 'rejected') throw prepared.reason
+      chunk = prepared.value
+    }
+    this.left = 0
+    return true
+  }
+
+  /**
+   * Reads a chunk, and stores its batches as pending.
+   * @param {Position} start @param {Position[]} inFlight @param {Writing} writing
+   */
+  async #prepare(start, inFlight, { end, packing, checkpoints }) {
+    const chunk = await readChunk(this.#clients.source.batches, this.#place, start, end, packing)
+    if (chunk.records > 0) {
+      const [producer, pending] = [await this.#clients.producerId(), [...inFlight, ...chunk.ends]]
+      await checkpoints.write([[this.partition, { ...this.checkpoint, producer, pending }]])
+    }
+    return chunk
+  }
+
+  /** The target offset of an offset for which no records need to be read. @param {number} offset of the source */
+  translateAtOnce(offset) {
+    const { start, position } = this
+    if (offset <= start) return 0
+    if (offset >= position.source) return position.target
+    return position.source - start === position.target ? offset - start : undefined
+  }
+
+  /** Translates the other offsets. @param {number[]} offsets ascending @param {Rules} rules */
+  async translate(offsets, rules) {
+    // Compaction may have removed records since they were copied, so they are found by their content.
+    if (rules.sourceCompacts)
+      return (await this.#compareAll({ ...rules, removableBefore: Infinity, translate: offsets })).translated
+    // Retention removes only the start of a log, so counting from the end is exact.
+    const translated = []
+    let { source, target } = this.position
+    for (const offset of [...offsets].reverse()) {
+      target -= await countRecords(this.#clients.source.batches, this.#place, offset, source)
+      source = offset
+      translated.push(target)
+    }
+    return translated.reverse()
+  }
+
+  /** Compares all copied records. @param {Rules} rules @param {(records: number) => void} onProgress */
+  verify(rules, onProgress) {
+    return this.#compareAll(rules, onProgress)
+  }
+
+  /** @param {Rules & { translate?: number[] }} options @param {(records: number) => void} [onProgress] */
+  async #compareAll(options, onProgress) {
+    const outcome = await this.#compare({ source: this.start, target: 0 }, this.position, options, onProgress)
+    if (!outcome.difference) return outcome
+    const { source, target } = outcome.difference
+    const what =
+      target === undefined
+        ? `the target lacks the record at offset ${source} of the source`
+        : source === undefined
+          ? `the record at offset ${target} of the target is not in the source`
+          : `the record at offset ${target} of the target is not the one at offset ${source} of the source`
+    throw new KafkaJSNonRetriableError(`The copy of ${this.name} differs: ${what}`)
+  }
+
+  /**
+   * @param {Position} start @param {Position} end @param {Rules & { findsEnd?: boolean, translate?: number[] }} options
+   * @param {(records: number) => void} [onProgress] @returns {Promise<Outcome>}
+   */
+  #compare(start, end, options, onProgress = () => {}) {
+    const { source, target } = this.#clients
+    const given = { ...this.#place, start, end, findsEnd: false, ...options }
+    return asking(() => source.batches.compare(target.batches, given, onProgress))
+  }
+}

@@ -1,0 +1,35 @@
+// Copies the records of a migration. It creates no topic, and writes nothing to the source.
+import { Clients } from './clients.js'
+import { SharedTopicCopy } from './shared-topic-copy.js'
+import { TopicCopy } from './topic-copy.js'
+
+/** `sourceTopicId` must be the same in each run. @typedef {{ topic: string, sourceTopicId: string }} Topic */
+
+/** Use one for all topics: it limits the partitions that are read at the same time. */
+export class RecordCopier {
+  #clients
+
+  /** @param {import('./clients.js').Parts} parts */
+  constructor(parts) {
+    this.#clients = new Clients(parts)
+  }
+
+  /** The name of its group and its transactional id on the target. */
+  get id() {
+    return this.#clients.id
+  }
+
+  /** Finds out how far a topic has been copied. Only reads, and the target may lack the topic. @param {Topic} topic */
+  inspect({ topic, sourceTopicId }) {
+    return this.#clients.call(() => TopicCopy.inspect(this.#clients, topic, sourceTopicId))
+  }
+
+  /** As `inspect`, for a topic that gets other records on the target, too. @param {Topic} topic */
+  inspectShared({ topic, sourceTopicId }) {
+    return this.#clients.call(() => SharedTopicCopy.inspect(this.#clients, topic, sourceTopicId))
+  }
+
+  close() {
+    return this.#clients.close()
+  }
+}

@@ -1,0 +1,75 @@
+// Copies partition 0 of a keyed log, such as the journal, to a topic that gets other records, too.
+//
+// The checkpoint follows each chunk. After an interruption the last chunk may be written again, which leaves each key
+// with the same value.
+import { KafkaJSNonRetriableError } from '../../base/index.js'
+import { appendChunk, readChunk } from './chunks.js'
+import { configsOf, offsetsOf, packingOf } from './topics.js'
+
+export class SharedTopicCopy {
+  #clients
+  #topic
+  #sourceTopicId
+  /** @type {import('./checkpoints.js').Checkpoint | undefined} */ #checkpoint
+
+  /** @param {import('./clients.js').Clients} clients @param {string} topic @param {string} sourceTopicId */
+  constructor(clients, topic, sourceTopicId) {
+    this.#clients = clients
+    this.#topic = topic
+    this.#sourceTopicId = sourceTopicId
+  }
+
+  /** @param {import('./clients.js').Clients} clients @param {string} topic @param {string} sourceTopicId */
+  static async inspect(clients, topic, sourceTopicId) {
+    const copy = new SharedTopicCopy(clients, topic, sourceTopicId)
+    await copy.#load()
+    return copy
+  }
+
+  /** The source offset after the last copied record. Undefined if the copy has not begun. */
+  get next() {
+    return this.#checkpoint?.position.source
+  }
+
+  async #load() {
+    const checkpoints = await this.#clients.checkpointsOf(this.#topic, this.#sourceTopicId)
+    this.#checkpoint = (await checkpoints?.read())?.get(0)
+    return checkpoints
+  }
+
+  /**
+   * Copies up to the offset `until`, or the last stable offset. Resolves with the source offset that it has reached.
+   * @param {{ until?: number, onProgress?: (progress: import('./topic-copy.js').Progress) => void }} [options]
+   */
+  run({ until = Infinity, onProgress } = {}) {
+    return this.#clients.call(async () => {
+      const [{ source, target }, topic] = [this.#clients, this.#topic]
+      const checkpoints = await this.#load()
+      if (!checkpoints) throw new KafkaJSNonRetriableError(`The target has no topic '${topic}'`)
+      const place = { topic, partition: 0 }
+      const packing = packingOf(await configsOf(target.admin, topic))
+      const end = Math.min(until, (await offsetsOf(source.admin, topic, 'lastStable', [0]))[0])
+      const done = { records: 0, bytes: 0, next: this.next ?? 0 }
+      const producer = this.#clients.openProducer()
+      try {
+        while (done.next < end) {
+          const start = { source: done.next, target: this.#checkpoint?.position.target ?? 0 }
+          const chunk = await readChunk(source.batches, place, start, end, packing)
+          const position = chunk.ends.at(-1)
+          if (position) {
+            await appendChunk(producer.copier, place, chunk)
+            this.#checkpoint = { start: 0, position, pending: [] }
+            await checkpoints.write([[0, this.#checkpoint]])
+          }
+          done.records += chunk.records
+          done.bytes += chunk.bytes.length
+          done.next = chunk.next
+          onProgress?.({ records: done.records, bytes: done.bytes, left: Math.max(0, end - done.next) })
+        }
+        return done
+      } finally {
+        await producer.close()
+      }
+    })
+  }
+}

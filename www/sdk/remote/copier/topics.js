@@ -1,0 +1,84 @@
+// The offsets and configs of a topic that a copy depends on.
+import { CompressionTypes, ConfigResourceTypes } from '../../base/index.js'
+
+const NAMES = [
+  'cleanup.policy',
+  'compression.type',
+  'max.message.bytes',
+  'message.timestamp.type',
+  'retention.bytes',
+  'retention.ms',
+]
+/** For a broker that does not tell its limit. */
+const BATCH_BYTES = 1_000_000
+/** How far a broker's clock may be ahead of ours, in ms. */
+const SKEW_MS = 60_000
+/** @type {Record<string, number | undefined>} */
+const CODECS = Object.fromEntries(
+  Object.entries(CompressionTypes).map(([name, codec]) => [codec ? name.toLowerCase() : 'uncompressed', codec]),
+)
+
+/**
+ * @typedef {import('../../kafka/admin/admin.js').Admin} Admin
+ * @typedef {Record<string, string | null | undefined>} Configs
+ * @typedef {{ sourceCompacts: boolean, removableBefore: number, keepsTimestamps: boolean }} Rules
+ */
+
+/**
+ * Resolves with an array that is indexed by partition.
+ * @param {Admin} admin @param {string} topic @param {'logStart' | 'lastStable' | 'highWatermark'} at
+ * @param {number[]} [partitions] all by default
+ */
+export async function offsetsOf(admin, topic, at, partitions) {
+  /** @type {number[]} */ const offsets = []
+  for (const { partition, offset } of await admin.listOffsets({ topic, at, partitions }))
+    offsets[partition] = Number(offset)
+  return offsets
+}
+
+/** @param {Admin} admin @param {string} name of a topic @returns {Promise<Configs>} */
+export async function configsOf(admin, name) {
+  const { resources } = await admin.describeConfigs({
+    resources: [{ type: ConfigResourceTypes.TOPIC, name, configNames: NAMES }],
+  })
+  return Object.fromEntries(resources[0].configEntries.map(({ configName, configValue }) => [configName, configValue]))
+}
+
+/** @param {Configs} target @returns {import('./chunks.js').Packing} */
+export const packingOf = (target) => ({
+  batchBytesMax: Number(target['max.message.bytes'] ?? BATCH_BYTES),
+  codec: CODECS[target['compression.type'] ?? ''],
+})
+
+/**
+ * The differences between a topic and its copy that their configs explain. The source's configs count for the target,
+ * too, because the target may have had them earlier.
+ * @param {Configs} source @param {Configs} target @returns {Rules}
+ */
+export function rulesOf(source, target) {
+  return {
+    sourceCompacts: compacts(source),
+    removableBefore: Math.max(removableBefore(source), removableBefore(target)),
+    keepsTimestamps: target['message.timestamp.type'] !== 'LogAppendTime',
+  }
+}
+
+/** @param {Configs} configs */
+const compacts = (configs) => Boolean(configs['cleanup.policy']?.includes('compact'))
+
+/** @param {Configs} configs */
+function removableBefore(configs) {
+  if (compacts(configs) || Number(configs['retention.bytes'] ?? -1) >= 0) return Infinity
+  const retentionMs = Number(configs['retention.ms'] ?? 0)
+  return retentionMs < 0 ? -Infinity : Date.now() - retentionMs + SKEW_MS
+}
+
+/**
+ * A copy can't end before an open transaction, because committed records may come after its first record.
+ * @param {{ warn(text: string, fields?: object): void }} log @param {string} topic @param {number} partition
+ * @param {number} offset the last stable one
+ */
+export function warnOfOpenTransaction(log, topic, partition, offset) {
+  const fields = { topic, partition, offset: String(offset) }
+  log.warn(`The copy waits until an open transaction in ${topic}-${partition} has ended`, fields)
+}
