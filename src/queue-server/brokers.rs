@@ -1,4 +1,4 @@
-//! The server's connections to brokers. Three clients number their own; the host sees one range of numbers.
+//! The server's connections to brokers. Four clients number their own; the host sees one range of numbers.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -15,9 +15,11 @@ pub enum Owner {
     Topics,
     /// The producer of streams.
     Producer,
+    /// The member of the servers' group.
+    Group,
 }
 
-const OWNERS: [Owner; 3] = [Owner::Journal, Owner::Topics, Owner::Producer];
+const OWNERS: [Owner; 4] = [Owner::Journal, Owner::Topics, Owner::Producer, Owner::Group];
 const COUNT: u64 = OWNERS.len() as u64;
 
 /// See the file's head.

@@ -1,7 +1,7 @@
 //! What a server and its host exchange.
 
 use bytes::Bytes;
-use tabmq_base::time::Instant;
+use tabmq_base::time::{Duration, Instant};
 use tabmq_client::{CallId, ClientInput, NetOutput};
 use tabmq_management::{Request, Response};
 use tabmq_queues::Event;
@@ -26,6 +26,28 @@ pub struct Options {
     pub seed: u64,
     /// The most bytes of stored messages in memory.
     pub cache_bytes: usize,
+}
+
+/// The settings of a server whose journal other processes may use too.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Sharing {
+    /// True if it waits while another server is active. Otherwise it takes over.
+    pub is_standby: bool,
+    /// After this long without a heartbeat of this server, a standby takes over.
+    pub session_timeout: Duration,
+    /// Definitions that the host will import. If they would be refused, the server fails before it fences another, with
+    /// `definitions: ` and the response's body as the reason.
+    pub definitions: Option<String>,
+    /// If true, the same happens if guest would have the password guest. The reason begins with `guest: `.
+    pub refuses_guest: bool,
+}
+
+impl Sharing {
+    /// Without checks of definitions or guest.
+    pub fn new(is_standby: bool, session_timeout: Duration) -> Self {
+        Self { is_standby, session_timeout, definitions: None, refuses_guest: false }
+    }
 }
 
 /// An input from the host.

@@ -21,9 +21,10 @@ mod requests;
 mod retry;
 mod server;
 mod sockets;
+mod standby;
 mod topics;
 
-pub use host::{Input, JOURNAL_TOPIC, Options, Output, SocketId, State, WINDOW_BYTES};
+pub use host::{Input, JOURNAL_TOPIC, Options, Output, Sharing, SocketId, State, WINDOW_BYTES};
 pub use journal::Damage;
 pub use protocol::{Peer, ProtocolKind};
 pub use server::Server;

@@ -2,6 +2,9 @@
 //!
 //! It is `Loading` until the journal is read. Then it is `Running`, or `Blocked` while publishers must wait. From any
 //! of these it ends as `Fenced`, `Failed` or, after `ShutDown`, `Stopped`; that state is its last output.
+//!
+//! A server that shares its journal with other processes stays `Loading` while it is a standby (`standby`), and leaves its
+//! group before it reports its end.
 
 use std::collections::VecDeque;
 
@@ -12,11 +15,12 @@ use tabmq_client::net::Net;
 use tabmq_queues::{ConnectionId, PortUsers, Queues};
 
 use crate::brokers::{Brokers, Owner, renumbered};
-use crate::host::{Input, Options, Output, SocketId, State};
+use crate::host::{Input, Options, Output, Sharing, SocketId, State};
 use crate::journal::{Damage, End, Journal, Stall};
 use crate::protocol::{Block, Peer};
 use crate::requests::{Requests, unavailable};
 use crate::sockets::Sockets;
+use crate::standby::Succession;
 use crate::topics::Topics;
 
 /// Above this many uncommitted bytes, publishers wait for the journal.
@@ -30,6 +34,11 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(5);
 /// `request.timeout.ms` for brokers.
 const BROKER_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a server that has ended tries to leave its group.
+const LEAVE_WAIT: Duration = Duration::from_secs(1);
+/// The time between two looks for a successor while the group suggests one.
+const CONTESTED_CHECK: Duration = Duration::from_millis(400);
+const STANDBY: &str = "The queue server is a standby.";
 const LOW_ON_MEMORY: &str = "low on memory";
 const ENDED: &str = "The queue server has ended.";
 
@@ -46,6 +55,12 @@ pub struct Server {
     /// The connections of the journal.
     net: Net,
     journal: Journal,
+    succession: Option<Box<Succession>>,
+    /// The end of a pause in which a standby may have taken over. Outputs wait until that is ruled out, or for
+    /// `BROKER_TIMEOUT`: transient messages are confirmed without the journal, so the fence alone would not stop them.
+    resumed_at: Option<Instant>,
+    /// After the end, until when it tries to leave its group.
+    leaving_until: Option<Instant>,
     topics: Topics,
     queues: Option<Queues>,
     sockets: Sockets,
@@ -77,6 +92,9 @@ impl Server {
             stop_at: None,
             journal: Journal::new(now, &mut net, tabmq_queues::Options { seed, cache_bytes }),
             net,
+            succession: None,
+            resumed_at: None,
+            leaving_until: None,
             brokers: Brokers::default(),
             topics: Topics::new(streams, seed),
             queues: None,
@@ -90,6 +108,50 @@ impl Server {
         }
     }
 
+    /// A server whose journal other processes may use too. It checks all that it can before it fences one of them, and
+    /// then waits for `admit`.
+    pub fn sharing(now: Instant, options: Options, sharing: Sharing) -> Self {
+        let mut server = Self::new(now, options.clone());
+        server.succession = Some(Box::new(Succession::new(now, &mut server.net, &options, sharing)));
+        server
+    }
+
+    /// True while a sharing server would take the journal, and waits for `admit` or `decline`.
+    pub fn is_asking(&self) -> bool {
+        self.is_open() && self.succession.as_ref().is_some_and(|it| it.is_asking())
+    }
+
+    /// Lets it take the journal. Standbys show `label` as the place of the active server.
+    pub fn admit(&mut self, now: Instant, label: String) {
+        self.set_time(now);
+        self.succession.iter_mut().for_each(|it| it.admit(now, label.clone()));
+    }
+
+    /// Lets a standby wait on, for this reason. It asks again unless another one takes over.
+    pub fn decline(&mut self, now: Instant, reason: String) {
+        self.set_time(now);
+        self.succession.iter_mut().for_each(|it| it.decline(now, reason.clone()));
+    }
+
+    /// Says whether the thread that carries the clients' bytes hangs. Meanwhile a sharing server sends no heartbeats.
+    pub fn set_host_stalled(&mut self, now: Instant, is_stalled: bool) {
+        self.set_time(now);
+        self.succession.iter_mut().for_each(|it| it.set_suspended(is_stalled));
+        if !is_stalled {
+            self.resume();
+        }
+    }
+
+    /// Why a standby waits, while it does.
+    pub fn standby_reason(&self) -> Option<&str> {
+        self.succession.as_ref().filter(|_| !self.has_ended())?.reason()
+    }
+
+    /// The next warning that does not concern the queues.
+    pub fn pop_warning(&mut self) -> Option<String> {
+        self.succession.as_mut()?.pop_warning()
+    }
+
     /// Takes one input.
     pub fn take(&mut self, now: Instant, input: Input) {
         self.set_time(now);
@@ -99,6 +161,11 @@ impl Server {
                 Some((Owner::Journal, conn)) => drop(self.net.take::<()>(now, renumbered(input, conn))),
                 Some((Owner::Topics, conn)) => self.topics.take(now, renumbered(input, conn)),
                 Some((Owner::Producer, conn)) => self.topics.take_for_producer(now, renumbered(input, conn)),
+                Some((Owner::Group, conn)) => {
+                    if let Some(succession) = &mut self.succession {
+                        succession.take(now, renumbered(input, conn));
+                    }
+                }
                 None => {}
             },
             Input::Accepted(id, name, kind) => self.accept(now, id, name, kind.into()),
@@ -110,6 +177,9 @@ impl Server {
             }
             Input::Closed(id) => self.sockets.remove(now, id, self.queues.as_mut()),
             Input::Request(call, _) if !is_open => self.outputs.push_back(unavailable(call, ENDED)),
+            Input::Request(call, _) if self.refuses_clients() => {
+                self.outputs.push_back(unavailable(call, STANDBY))
+            }
             Input::Request(call, request) => {
                 self.connections += 1;
                 if !self.requests.accept(now, call, ConnectionId(2 * self.connections), request) {
@@ -136,6 +206,7 @@ impl Server {
         self.set_time(now);
         self.connections += 1;
         if !(self.is_open()
+            && !self.refuses_clients()
             && self.sockets.accept(socket, ConnectionId(2 * self.connections - 1), name, peer))
         {
             self.outputs.push_back(Output::Close(socket));
@@ -162,7 +233,7 @@ impl Server {
     pub fn turn(&mut self, now: Instant) {
         self.set_time(now);
         if self.has_ended() {
-            return;
+            return self.leave();
         }
         match self.work() {
             Err(End::Fenced) => self.end(State::Fenced),
@@ -175,7 +246,8 @@ impl Server {
     /// The next output.
     pub fn poll_output(&mut self) -> Output {
         let kafka = self.brokers.pop().map(Output::Kafka);
-        kafka.or_else(|| self.outputs.pop_front()).unwrap_or(Output::Wait(self.wake_at))
+        let outputs = Some(&mut self.outputs).filter(|_| self.resumed_at.is_none());
+        kafka.or_else(|| outputs?.pop_front()).unwrap_or(Output::Wait(self.wake_at))
     }
 
     /// The queues, once they are loaded, and until the server ends.
@@ -190,7 +262,8 @@ impl Server {
 
     /// Why it stays `Loading`, if a broker has told.
     pub fn obstacle(&self) -> Option<String> {
-        self.journal.obstacle(self.now).filter(|_| !self.has_ended())
+        let early = self.succession.as_ref().and_then(|it| it.obstacle(self.now));
+        early.or_else(|| self.journal.obstacle(self.now)).filter(|_| !self.has_ended())
     }
 
     /// What was found wrong with the journal since the last call.
@@ -200,6 +273,16 @@ impl Server {
 
     fn is_open(&self) -> bool {
         self.stop_at.is_none() && !self.has_ended()
+    }
+
+    fn refuses_clients(&self) -> bool {
+        self.succession.as_ref().is_some_and(|it| it.refuses_clients())
+    }
+
+    fn resume(&mut self) {
+        if self.succession.is_some() && self.queues.is_some() {
+            self.resumed_at = Some(self.now);
+        }
     }
 
     fn has_ended(&self) -> bool {
@@ -215,6 +298,7 @@ impl Server {
             self.requests.postpone(late);
             self.journal.postpone(late);
             self.stop_at = self.stop_at.map(|at| at + late);
+            self.resume();
         }
         if let Some(queues) = &mut self.queues {
             if late >= PAUSE_MIN {
@@ -244,9 +328,13 @@ impl Server {
         loop {
             self.net.tick(now);
             while let Some((tag, answer)) = self.net.pop_result(now) {
-                self.journal.answered(now, &mut self.net, tag, answer, self.queues.as_mut())?;
+                match &mut self.succession {
+                    Some(early) if !early.is_active() => early.answered(now, &mut self.net, tag, answer)?,
+                    _ => self.journal.answered(now, &mut self.net, tag, answer, self.queues.as_mut())?,
+                }
             }
-            if self.queues.is_none()
+            if self.advance_succession()?
+                && self.queues.is_none()
                 && let Some(queues) = self.journal.load(now, &mut self.net)?
             {
                 let queues = self.queues.insert(queues);
@@ -264,6 +352,17 @@ impl Server {
                 return Ok(());
             }
         }
+    }
+
+    /// True if the server may have the journal.
+    fn advance_succession(&mut self) -> Result<bool, End> {
+        let (now, Some(succession)) = (self.now, &mut self.succession) else { return Ok(true) };
+        succession.advance(now, &mut self.net, &mut self.brokers, &mut self.journal)?;
+        if succession.is_contested() {
+            self.journal.check_within(now, CONTESTED_CHECK);
+        }
+        self.resumed_at.take_if(|at| now.since(*at) >= BROKER_TIMEOUT || self.journal.was_own_at(*at));
+        Ok(succession.is_active())
     }
 
     /// Passes on what the queues have for clients and for brokers.
@@ -326,17 +425,38 @@ impl Server {
     }
 
     fn end(&mut self, state: State) {
+        if self.resumed_at.take().is_some() && state != State::Stopped {
+            self.outputs.retain_mut(|output| {
+                if let Output::Response(call, _) = output {
+                    *output = unavailable(*call, ENDED);
+                }
+                !matches!(output, Output::Send(..))
+            });
+        }
         self.close_sockets();
         self.requests.refuse_all(ENDED, &mut self.outputs);
-        self.brokers.close();
-        (self.queues, self.wake_at, self.state) = (None, None, state.clone());
-        self.outputs.push_back(Output::State(state));
+        (self.queues, self.state, self.leaving_until) = (None, state, Some(self.now + LEAVE_WAIT));
+        self.succession.iter_mut().for_each(|it| it.begin_leaving());
+        self.leave();
+    }
+
+    /// Reports the end once the server has left its group.
+    fn leave(&mut self) {
+        let Some(until) = self.leaving_until else { return };
+        self.wake_at = self.succession.as_mut().and_then(|it| it.leave(self.now, &mut self.brokers, until));
+        if self.wake_at.is_none() {
+            self.leaving_until = None;
+            self.brokers.close();
+            self.outputs.push_back(Output::State(self.state.clone()));
+        }
     }
 
     fn deadline(&self) -> Option<Instant> {
         let deadlines = [
             self.net.next_deadline(),
             self.journal.deadline(self.now),
+            self.succession.as_ref().and_then(|it| it.deadline(self.now)),
+            self.resumed_at.map(|at| at + BROKER_TIMEOUT),
             self.queues.as_ref().and_then(Queues::deadline),
             self.queues.as_ref().and_then(|_| self.topics.deadline(self.now)),
             self.sockets.deadline(),

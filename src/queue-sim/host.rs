@@ -9,7 +9,9 @@ use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::CallId;
 use tabmq_management::{Request, Response};
-use tabmq_queue_server::{Input, Options, Output, ProtocolKind, Server, SocketId, State, WINDOW_BYTES};
+use tabmq_queue_server::{
+    Input, Options, Output, ProtocolKind, Server, Sharing, SocketId, State, WINDOW_BYTES,
+};
 use tabmq_queues::{Event, Queues};
 use tabmq_sim::{ToClient, World};
 
@@ -72,6 +74,8 @@ pub struct Host {
     is_tracing: bool,
     processes: BTreeMap<ServerId, Process>,
     newest: ServerId,
+    /// The server that gets new sockets and requests.
+    target: ServerId,
     sockets: BTreeMap<SocketId, Socket>,
     transits: BTreeMap<(Instant, u64), (SocketId, Transit)>,
     requests: BTreeMap<CallId, ServerId>,
@@ -91,6 +95,7 @@ impl Host {
             is_tracing: false,
             processes: BTreeMap::new(),
             newest: ServerId(0),
+            target: ServerId(0),
             sockets: BTreeMap::new(),
             transits: BTreeMap::new(),
             requests: BTreeMap::new(),
@@ -102,10 +107,38 @@ impl Host {
 
     /// Starts a server, which gets all new sockets and requests. An earlier one runs on until it is fenced.
     pub fn start(&mut self, world: &mut World) -> ServerId {
+        self.start_with(world, None)
+    }
+
+    /// Starts a server that shares its journal, as with `--journal`. Unless it is a standby, it gets all new sockets and
+    /// requests.
+    pub fn start_sharing(&mut self, world: &mut World, sharing: Sharing) -> ServerId {
+        self.start_with(world, Some(sharing))
+    }
+
+    /// Gives a server all new sockets and requests.
+    pub fn route_to(&mut self, id: ServerId) {
+        self.target = id;
+    }
+
+    /// Lets a standby decline each takeover, as if its port were in use, or not.
+    pub fn set_declining(&mut self, id: ServerId, declines: bool) {
+        if let Some(process) = self.processes.get_mut(&id) {
+            process.declines = declines;
+        }
+    }
+
+    fn start_with(&mut self, world: &mut World, sharing: Option<Sharing>) -> ServerId {
         self.newest.0 += 1;
+        if sharing.as_ref().is_none_or(|sharing| !sharing.is_standby) {
+            self.target = self.newest;
+        }
         let bootstrap = world.ids().iter().map(|id| (format!("broker-{id}"), 9092)).collect();
         let options = Options { bootstrap, seed: self.rng.next_u64(), cache_bytes: self.cache_bytes };
-        let mut process = Process::new(Server::new(world.now(), options));
+        let mut process = Process::new(match sharing {
+            Some(sharing) => Server::sharing(world.now(), options, sharing),
+            None => Server::new(world.now(), options),
+        });
         process.push(Input::Trace(self.is_tracing));
         self.processes.insert(self.newest, process);
         self.turn(world, self.newest);
@@ -162,12 +195,12 @@ impl Host {
         self.processes.get(&id).map(Process::server)
     }
 
-    /// The queues of the newest server, once they are loaded.
+    /// The queues of the server that gets new sockets, once they are loaded.
     pub fn queues(&self) -> Option<&Queues> {
-        self.server(self.newest)?.queues()
+        self.server(self.target)?.queues()
     }
 
-    /// Opens a socket to the newest server. Bytes may be sent at once; without a server, `Heard::Closed` follows.
+    /// Opens a socket to the newest server, or that of `route_to`. Bytes may be sent at once; without a server, `Heard::Closed` follows.
     pub fn connect(&mut self, now: Instant) -> SocketId {
         self.connect_to(now, ProtocolKind::Amqp)
     }
@@ -178,9 +211,9 @@ impl Host {
         let id = SocketId(self.next_socket);
         self.sockets.insert(
             id,
-            Socket { server: Some(self.newest), unaccepted: Some(protocol), ..Socket::default() },
+            Socket { server: Some(self.target), unaccepted: Some(protocol), ..Socket::default() },
         );
-        match self.processes.contains_key(&self.newest) {
+        match self.processes.contains_key(&self.target) {
             true => self.carry(now, id, Transit::Up(Some(Bytes::new()))),
             false => self.close_at_server(now, id),
         }
@@ -229,13 +262,13 @@ impl Host {
         self.sockets.get(&id).map_or(0, |socket| socket.unread + waiting(socket))
     }
 
-    /// Gives the newest server a request of the management API. One `Heard::Response` follows.
+    /// Gives the server of `connect` a request of the management API. One `Heard::Response` follows.
     pub fn request(&mut self, request: Request) -> CallId {
         self.next_number += 1;
         let call = CallId(self.next_number);
-        if self.processes.contains_key(&self.newest) {
-            self.requests.insert(call, self.newest);
-            self.push(self.newest, Input::Request(call, request));
+        if self.processes.contains_key(&self.target) {
+            self.requests.insert(call, self.target);
+            self.push(self.target, Input::Request(call, request));
         } else {
             self.heard.push_back(Heard::Response(call, None));
         }

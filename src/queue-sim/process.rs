@@ -7,24 +7,43 @@ use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
 use tabmq_queue_server::{Input, Output, Server, State};
 use tabmq_sim::{Said, ToClient, Wired, World};
 
-/// A server as a client: one call has all inputs of a turn, and what is not for a broker is an event.
+/// A server as a client: one call has all inputs of a turn, and what is not for a broker is an event. The flag is
+/// the last `Turn::declines`.
 #[derive(Clone)]
-struct AsClient(Server);
+struct AsClient(Server, bool);
+
+/// The inputs of a turn.
+#[derive(Clone)]
+struct Turn {
+    inputs: Vec<Input>,
+    /// True if a sharing server that asks is declined.
+    declines: bool,
+}
 
 impl Client for AsClient {
-    type Call = Vec<Input>;
+    type Call = Turn;
     type Reply = Infallible;
     type Event = Output;
 
-    fn take(&mut self, now: Instant, input: ClientInput<Vec<Input>>) {
+    fn take(&mut self, now: Instant, input: ClientInput<Turn>) {
         match input {
-            ClientInput::Call(_, inputs) => inputs.into_iter().for_each(|input| self.0.take(now, input)),
+            ClientInput::Call(_, turn) => {
+                self.1 = turn.declines;
+                turn.inputs.into_iter().for_each(|input| self.0.take(now, input));
+            }
             other => self.0.take(now, from_broker(other)),
         }
     }
 
     fn turn(&mut self, now: Instant) {
         self.0.turn(now);
+        if self.0.is_asking() {
+            match self.1 {
+                true => self.0.decline(now, "its port is in use".to_owned()),
+                false => self.0.admit(now, String::new()),
+            }
+            self.0.turn(now);
+        }
     }
 
     fn poll_output(&mut self) -> ClientOutput<Infallible, Output> {
@@ -36,7 +55,7 @@ impl Client for AsClient {
     }
 }
 
-fn from_broker(input: ClientInput<Vec<Input>>) -> Input {
+fn from_broker(input: ClientInput<Turn>) -> Input {
     Input::Kafka(match input {
         ClientInput::Opened(conn) => ClientInput::Opened(conn),
         ClientInput::Closed(conn) => ClientInput::Closed(conn),
@@ -54,12 +73,20 @@ pub(crate) struct Process {
     wake_at: Option<Instant>,
     pub(crate) state: State,
     pub(crate) is_paused: bool,
+    pub(crate) declines: bool,
 }
 
 impl Process {
     pub(crate) fn new(server: Server) -> Self {
-        let wired = Wired::new(AsClient(server));
-        Self { wired, inputs: Vec::new(), wake_at: None, state: State::Loading, is_paused: false }
+        let wired = Wired::new(AsClient(server, false));
+        Self {
+            wired,
+            inputs: Vec::new(),
+            wake_at: None,
+            state: State::Loading,
+            is_paused: false,
+            declines: false,
+        }
     }
 
     pub(crate) fn server(&self) -> &Server {
@@ -90,7 +117,10 @@ impl Process {
         if self.wake_at.is_some_and(|at| at <= world.now()) {
             self.inputs.push(Input::Kafka(ClientInput::Tick));
         }
-        let inputs = ClientInput::Call(CallId(0), std::mem::take(&mut self.inputs));
+        let inputs = ClientInput::Call(
+            CallId(0),
+            Turn { inputs: std::mem::take(&mut self.inputs), declines: self.declines },
+        );
         self.wake_at = self.wired.give(world, inputs, |said| {
             if let Said::Event(output) = said {
                 if let Output::State(state) = &output {

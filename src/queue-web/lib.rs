@@ -9,10 +9,10 @@ use bytes::Bytes;
 use wasm_bindgen::prelude::*;
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::Instant;
+use tabmq_base::time::{Duration, Instant};
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
-use tabmq_queue_server::{Input, Options, Output, Peer, PortUsers, ProtocolKind, Server, SocketId};
+use tabmq_queue_server::{Input, Options, Output, Peer, PortUsers, ProtocolKind, Server, Sharing, SocketId};
 
 pub use sink::Sink;
 pub use tabmq_sasl_web::SaslLoginHost;
@@ -21,6 +21,26 @@ pub use tabmq_sasl_web::SaslLoginHost;
 #[wasm_bindgen(js_name = throwPanics)]
 pub fn throw_panics() {
     std::panic::set_hook(Box::new(|panic| wasm_bindgen::throw_str(&panic.to_string())));
+}
+
+/// The settings of a server whose journal other processes may use too.
+#[wasm_bindgen]
+pub struct JournalSharing(Sharing);
+
+#[wasm_bindgen]
+impl JournalSharing {
+    /// See `Sharing`.
+    #[wasm_bindgen(constructor)]
+    pub fn new(
+        is_standby: bool,
+        session_timeout_ms: u32,
+        definitions: Option<String>,
+        refuses_guest: bool,
+    ) -> Self {
+        let mut sharing = Sharing::new(is_standby, Duration::from_millis(session_timeout_ms.into()));
+        (sharing.definitions, sharing.refuses_guest) = (definitions, refuses_guest);
+        Self(sharing)
+    }
 }
 
 /// A queue server. Each `now` is in ms since the Unix epoch. Numbers of 64 bits are doubles, which are exact here.
@@ -42,10 +62,43 @@ impl QueueServer {
         seed: f64,
         cache_bytes: usize,
         sink: Sink,
+        sharing: Option<JournalSharing>,
     ) -> Self {
         let bootstrap = hosts.into_iter().zip(ports).collect();
         let options = Options { bootstrap, seed: seed as u64, cache_bytes };
-        Self { server: Server::new(instant(now), options), sink, warnings_taken: 0 }
+        let server = match sharing {
+            Some(JournalSharing(sharing)) => Server::sharing(instant(now), options, sharing),
+            None => Server::new(instant(now), options),
+        };
+        Self { server, sink, warnings_taken: 0 }
+    }
+
+    /// True while a sharing server would take the journal, and waits for `admit` or `decline`.
+    #[wasm_bindgen(js_name = isAsking)]
+    pub fn is_asking(&self) -> bool {
+        self.server.is_asking()
+    }
+
+    /// Lets it take the journal. Standbys show `label` as the place of the active server.
+    pub fn admit(&mut self, now: f64, label: String) {
+        self.server.admit(instant(now), label);
+    }
+
+    /// Lets a standby wait on, for this reason.
+    pub fn decline(&mut self, now: f64, reason: String) {
+        self.server.decline(instant(now), reason);
+    }
+
+    /// Says whether the thread that carries the clients' bytes hangs.
+    #[wasm_bindgen(js_name = setHostStalled)]
+    pub fn set_host_stalled(&mut self, now: f64, is_stalled: bool) {
+        self.server.set_host_stalled(instant(now), is_stalled);
+    }
+
+    /// Why a standby waits, while it does.
+    #[wasm_bindgen(js_name = standbyReason)]
+    pub fn standby_reason(&self) -> Option<String> {
+        self.server.standby_reason().map(str::to_owned)
     }
 
     /// A connection to a broker is open.
@@ -144,6 +197,9 @@ impl QueueServer {
     /// The next warning for the console, such as one of a setting without effect.
     #[wasm_bindgen(js_name = nextWarning)]
     pub fn next_warning(&mut self) -> Option<String> {
+        if let Some(warning) = self.server.pop_warning() {
+            return Some(warning);
+        }
         let warning = self.server.queues()?.warnings().get(self.warnings_taken)?;
         self.warnings_taken += 1;
         Some(warning.clone())

@@ -1,14 +1,21 @@
 //! Gets the server's producer id and epoch. All servers of a cluster share one transactional id, so each gets a higher epoch
 //! than its predecessor (KIP-98). They write no transactions.
+//!
+//! The coordinator stores the transaction timeout with the epoch, so the timeout tells a standby whether the server with
+//! that epoch is in the group. A record in the journal could not: it would be trimmed.
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, ProducerEpoch, ProducerId};
+use tabmq_client::NetError;
 use tabmq_client::net::{Lane, Net, Tag};
-use tabmq_protocol::messages::{self, FindCoordinatorRequest, InitProducerIdRequest};
-use tabmq_protocol::{ErrorCode, Response, StrBytes};
+use tabmq_protocol::messages::{
+    self, DescribeTransactionsRequest, EndTxnRequest, FindCoordinatorRequest, InitProducerIdRequest,
+};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::end::End;
 use super::records::Producer;
+use crate::JOURNAL_TOPIC;
 use crate::partition::{Failure, REQUEST_TIMEOUT};
 use crate::retry::{Answer, Retry};
 
@@ -17,10 +24,27 @@ const TRANSACTIONAL_ID: &str = "tabmq-queues";
 const TRANSACTION: i8 = 1;
 /// A cluster that has to create its topic of transactions refuses for less than this.
 const REFUSAL_USUAL: Duration = Duration::from_secs(5);
+/// The transaction timeout of a server outside the group, which includes those of all releases without standbys.
+const OUTSIDER_TIMEOUT_MS: i32 = 1000;
+const MEMBER_TIMEOUT_MS: i32 = 999;
+
+/// What the coordinator has answered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Reply {
+    /// To `request`.
+    Epoch(Producer),
+    /// To `probe`.
+    Allowed,
+    /// To `describe`: true if the last server is not in the group. `None` if the coordinator does not know: no server
+    /// has started within `transactional.id.expiration.ms`, or the brokers lack the API.
+    IsOutsider(Option<bool>),
+}
 
 /// See the file's head.
 #[derive(Debug, Clone, Default)]
 pub struct Identity {
+    /// True if this server is a member of the group.
+    pub is_in_group: bool,
     coordinator: Option<BrokerId>,
     /// The last error of a broker, and when the first one came.
     refusal: Option<(ErrorCode, Instant)>,
@@ -31,38 +55,67 @@ pub struct Identity {
 impl Identity {
     /// Asks for a new epoch. With `current`, the coordinator refuses if another server has got one since (KIP-360).
     pub fn request(&mut self, now: Instant, net: &mut Net, current: Option<Producer>) {
+        let (id, epoch) = current.map_or((-1, -1), |(id, epoch)| (id.0, epoch.0));
+        let body = InitProducerIdRequest::default()
+            .with_transactional_id(Some(transactional_id()))
+            .with_transaction_timeout_ms(if self.is_in_group {
+                MEMBER_TIMEOUT_MS
+            } else {
+                OUTSIDER_TIMEOUT_MS
+            })
+            .with_producer_id(messages::ProducerId(id))
+            .with_producer_epoch(epoch);
+        self.send(now, net, body.into());
+    }
+
+    /// Asks whether `request` would be allowed, without an effect: it aborts the transaction of a producer that does not
+    /// exist, which needs the same permission.
+    pub fn probe(&mut self, now: Instant, net: &mut Net) {
+        let body = EndTxnRequest::default().with_transactional_id(transactional_id());
+        self.send(now, net, body.with_producer_id(messages::ProducerId(i64::MAX)).into());
+    }
+
+    /// Asks about the server with the last epoch.
+    pub fn describe(&mut self, now: Instant, net: &mut Net) {
+        self.send(
+            now,
+            net,
+            DescribeTransactionsRequest { transactional_ids: vec![transactional_id()] }.into(),
+        );
+    }
+
+    fn send(&mut self, now: Instant, net: &mut Net, body: Request) {
         if !self.retry.is_free(now) {
             return;
         }
-        let key = StrBytes::from_static_str(TRANSACTIONAL_ID);
         let Some(coordinator) = self.coordinator else {
-            let body = FindCoordinatorRequest::default().with_key(key).with_key_type(TRANSACTION);
+            let body =
+                FindCoordinatorRequest::default().with_key(transactional_id().0).with_key_type(TRANSACTION);
             return self.retry.sent(Some(net.send_to_any(now, body.into(), 3, REQUEST_TIMEOUT)));
         };
-        let (id, epoch) = current.map_or((-1, -1), |(id, epoch)| (id.0, epoch.0));
-        let body = InitProducerIdRequest::default()
-            .with_transactional_id(Some(messages::TransactionalId(key)))
-            .with_transaction_timeout_ms(1000)
-            .with_producer_id(messages::ProducerId(id))
-            .with_producer_epoch(epoch);
-        self.retry.sent(Some(net.send(now, coordinator, Lane::Meta, body.into(), 4, REQUEST_TIMEOUT)));
+        self.retry.sent(Some(net.send(now, coordinator, Lane::Meta, body, 4, REQUEST_TIMEOUT)));
     }
 
-    /// Takes a response. Returns the new producer once there is one.
+    /// Takes a response. Returns the coordinator's reply once there is one.
     pub fn answered(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
         answer: Answer,
-    ) -> Result<Option<Producer>, End> {
+    ) -> Result<Option<Reply>, End> {
         if !self.retry.ends(tag) {
             return Ok(None);
         }
         match self.read(net, answer) {
-            Ok(producer) => Ok(producer),
+            Ok(reply) => Ok(reply),
             Err(Failure::Code(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch)) => {
                 Err(End::Fenced)
+            }
+            Err(failure @ Failure::Code(ErrorCode::TransactionalIdAuthorizationFailed)) => {
+                Err(End::Failed(format!(
+                    "Can't get a producer id for the topic {JOURNAL_TOPIC}: {failure}. The user needs the permission Write on the transactional id {TRANSACTIONAL_ID}."
+                )))
             }
             Err(failure) => {
                 if let Failure::Code(error) = failure {
@@ -75,13 +128,25 @@ impl Identity {
         }
     }
 
-    /// The error with which brokers have refused for unusually long.
-    pub fn refusal(&self, now: Instant) -> Option<ErrorCode> {
-        self.refusal.filter(|(_, since)| now.since(*since) >= REFUSAL_USUAL).map(|(error, _)| error)
+    /// Why there is no reply, if brokers have refused for unusually long.
+    pub fn obstacle(&self, now: Instant) -> Option<String> {
+        let (error, _) = self.refusal.filter(|(_, since)| now.since(*since) >= REFUSAL_USUAL)?;
+        Some(format!(
+            "the journal's cluster gives no transactional id: {}. Its topic __transaction_state needs as many \
+             running brokers as transaction.state.log.replication.factor and transaction.state.log.min.isr say",
+            Failure::Code(error)
+        ))
     }
 
-    fn read(&mut self, net: &mut Net, answer: Answer) -> Result<Option<Producer>, Failure> {
-        match answer? {
+    fn read(&mut self, net: &mut Net, answer: Answer) -> Result<Option<Reply>, Failure> {
+        let response = match answer {
+            Err(NetError::Unsupported(ApiKey::EndTxn)) => return Ok(Some(Reply::Allowed)),
+            Err(NetError::Unsupported(ApiKey::DescribeTransactions)) => {
+                return Ok(Some(Reply::IsOutsider(None)));
+            }
+            answer => answer?,
+        };
+        match response {
             Response::FindCoordinator(body) => {
                 Failure::check(body.error_code)?;
                 let id = BrokerId(body.node_id.0);
@@ -91,9 +156,28 @@ impl Identity {
             }
             Response::InitProducerId(body) => {
                 Failure::check(body.error_code)?;
-                Ok(Some((ProducerId(body.producer_id.0), ProducerEpoch(body.producer_epoch))))
+                Ok(Some(Reply::Epoch((ProducerId(body.producer_id.0), ProducerEpoch(body.producer_epoch)))))
+            }
+            Response::EndTxn(body) => match Failure::check(body.error_code) {
+                Err(failure @ Failure::Code(ErrorCode::TransactionalIdAuthorizationFailed)) => Err(failure),
+                Err(failure) if failure.is_retriable() => Err(failure),
+                _ => Ok(Some(Reply::Allowed)),
+            },
+            Response::DescribeTransactions(body) => {
+                let state = body.transaction_states.first().ok_or_else(Failure::incomplete)?;
+                match Failure::check(state.error_code) {
+                    Ok(()) => {
+                        Ok(Some(Reply::IsOutsider(Some(state.transaction_timeout_ms == OUTSIDER_TIMEOUT_MS))))
+                    }
+                    Err(failure) if failure.is_retriable() => Err(failure),
+                    Err(_) => Ok(Some(Reply::IsOutsider(None))),
+                }
             }
             _ => Err(Failure::incomplete()),
         }
     }
+}
+
+fn transactional_id() -> messages::TransactionalId {
+    messages::TransactionalId(StrBytes::from_static_str(TRANSACTIONAL_ID))
 }

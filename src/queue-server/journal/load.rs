@@ -29,6 +29,8 @@ pub struct Load {
     /// The offset after the last record to load. If it is not given, the leader is asked with ListOffsets, which a new
     /// leader refuses while its high watermark lags (KIP-207).
     until: Option<i64>,
+    /// True if another server may be writing. Then `until` is the high watermark of the last response.
+    is_following: bool,
     term: Option<Term>,
     pass: Option<Pass>,
     /// The number of records that the last whole pass has seen at this leader.
@@ -52,7 +54,23 @@ impl Load {
     /// A load of the records before `until`, or of all that are committed.
     pub fn new(options: Options, tombstones_kept: Duration, until: Option<i64>, pages: Pages) -> Self {
         let retry = Retry::default();
-        Self { options, tombstones_kept, until, term: None, pass: None, last_count: None, pages, retry }
+        Self {
+            options,
+            tombstones_kept,
+            until,
+            is_following: false,
+            term: None,
+            pass: None,
+            last_count: None,
+            pages,
+            retry,
+        }
+    }
+
+    /// A load beside a running server. That server writes live records again before it trims them, so a fixed end could
+    /// miss them. The result is only good for checks: a slow pass may miss tombstones.
+    pub fn following(options: Options, pages: Pages) -> Self {
+        Self { is_following: true, ..Self::new(options, Duration::MAX, Some(i64::MAX), pages) }
     }
 
     /// Sends the next request. At the end, returns the queues, the offset after their records, and what was skipped.
@@ -99,6 +117,9 @@ impl Load {
     }
 
     fn begin(&mut self, now: Instant, answer: Answer) -> Result<bool, End> {
+        if self.is_following {
+            self.until = Some(i64::MAX);
+        }
         match listed(answer) {
             Ok(end) if self.until.is_none() => {
                 self.until = Some(end);
@@ -124,6 +145,7 @@ impl Load {
 
     fn read(&mut self, net: &Net, answer: Answer) -> Result<bool, End> {
         let (Some(pass), Some(until)) = (&mut self.pass, self.until) else { return Ok(false) };
+        let until = if self.is_following { i64::MAX } else { until };
         match self.pages.read(net, answer, pass.next..until)? {
             Page::Damaged(offsets) => {
                 pass.next = offsets.end;
@@ -132,7 +154,8 @@ impl Load {
                 Ok(true)
             }
             Page::Searching => Ok(true),
-            Page::Records { records, foreign, offsets, .. } => {
+            Page::Records { records, foreign, offsets, high_watermark, .. } => {
+                let until = *self.until.insert(if self.is_following { high_watermark } else { until });
                 foreign.into_iter().for_each(|offsets| pass.reports.foreign(offsets));
                 pass.count += records.len() as u64;
                 pass.next = offsets.end;

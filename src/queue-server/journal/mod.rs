@@ -7,6 +7,9 @@
 //! 4. It appends the records of the queues (`writer`), reads old ones again (`paging`), deletes those that are no longer
 //!    needed (`trim`), and watches for a successor (`tail`). On a full disk, tombstones go first (`removals`).
 //!
+//! If other processes share the journal, the start is first tried without the fence (`preflight`), and a standby asks about
+//! the last server (`predecessor`).
+//!
 //! Damaged records, and those of other programs, are skipped and reported (`damage`).
 
 mod damage;
@@ -14,6 +17,8 @@ mod end;
 mod identity;
 mod load;
 mod paging;
+mod predecessor;
+mod preflight;
 mod records;
 mod removals;
 mod tail;
@@ -30,10 +35,10 @@ use tabmq_protocol::{ApiKey, ErrorCode};
 use tabmq_queues::mutation::{Mutation, mutated};
 use tabmq_queues::{Options, Queues};
 
-use crate::partition::{Failure, Partition};
+use crate::partition::Partition;
 use crate::retry::Answer;
 use damage::Reports;
-use identity::Identity;
+use identity::{Identity, Reply};
 use load::Load;
 use paging::Paging;
 use records::{Pages, fence_value};
@@ -45,6 +50,8 @@ use writer::{Writer, Written};
 
 pub use damage::Damage;
 pub use end::End;
+pub use predecessor::{Inquiry, Predecessor};
+pub use preflight::Preflight;
 
 /// A storage that refuses for this long is full. One failed write is repeated after a second.
 const DISK_FULL_AFTER: Duration = Duration::from_millis(1500);
@@ -132,15 +139,15 @@ impl Journal {
             }
             (ApiKey::FindCoordinator | ApiKey::InitProducerId, _) => {
                 match (self.identity.answered(now, net, tag, answer)?, &mut self.writer) {
-                    (Some(producer), Some(writer)) => writer.renew(producer),
-                    (Some(producer), None) => {
+                    (Some(Reply::Epoch(producer)), Some(writer)) => writer.renew(producer),
+                    (Some(Reply::Epoch(producer)), None) => {
                         self.fence = fence_value(producer);
                         let writer = self.writer.insert(Writer::new(now, producer));
                         if !mutated(Mutation::LoadBeforeFence) {
                             writer.fence(now, &self.fence);
                         }
                     }
-                    (None, _) => {}
+                    _ => {}
                 }
             }
             (_, Phase::Fencing) => self.topic.answered(now, net, tag, answer)?,
@@ -270,11 +277,32 @@ impl Journal {
 
     /// Why step 1 does not end.
     pub fn obstacle(&self, now: Instant) -> Option<String> {
-        let failure = Failure::Code(self.identity.refusal(now).filter(|_| self.writer.is_none())?);
-        Some(format!(
-            "the journal's cluster gives no transactional id: {failure}. Its topic __transaction_state needs as many \
-             running brokers as transaction.state.log.replication.factor and transaction.state.log.min.isr say"
-        ))
+        self.identity.obstacle(now).filter(|_| !self.has_epoch())
+    }
+
+    /// True once step 1 has an epoch.
+    pub fn has_epoch(&self) -> bool {
+        self.writer.is_some()
+    }
+
+    /// Says, before step 1, whether the server is a member of the group.
+    pub fn set_in_group(&mut self, is_in_group: bool) {
+        self.identity.is_in_group = is_in_group;
+    }
+
+    /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise that is checked.
+    pub fn was_own_at(&mut self, time: Instant) -> bool {
+        match &mut self.phase {
+            Phase::Open(open) => open.tail.was_own_at(time),
+            _ => false,
+        }
+    }
+
+    /// Looks for a successor, unless that was done within this time.
+    pub fn check_within(&mut self, now: Instant, time: Duration) {
+        if let Phase::Open(open) = &mut self.phase {
+            open.tail.was_checked_within(now, time);
+        }
     }
 
     /// True if all that `send` has taken is committed.

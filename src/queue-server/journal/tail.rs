@@ -33,6 +33,8 @@ pub struct Tail {
     checked_to: i64,
     /// When no other server had written at all.
     checked_at: Option<Instant>,
+    /// When the last Fetch was sent that has found only this server's records.
+    proven_at: Option<Instant>,
     /// The offset and the time of the Fetch in flight.
     asked: (i64, Instant),
     is_wanted: bool,
@@ -50,6 +52,7 @@ impl Tail {
             end,
             checked_to: end,
             checked_at: None,
+            proven_at: None,
             asked,
             is_wanted: false,
             pages,
@@ -91,6 +94,13 @@ impl Tail {
         was_checked
     }
 
+    /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise that is checked.
+    pub fn was_own_at(&mut self, time: Instant) -> bool {
+        let was_own = self.proven_at >= Some(time);
+        self.is_wanted |= !was_own;
+        was_own
+    }
+
     /// Sends a check if one is due.
     pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition) {
         self.was_checked_within(now, CHECK_INTERVAL);
@@ -130,6 +140,7 @@ impl Tail {
                 foreign.into_iter().for_each(|offsets| reports.foreign(offsets));
                 self.checked_to = self.checked_to.max(offsets.end);
                 if offsets.end >= high_watermark {
+                    self.proven_at = Some(asked_at);
                     // On a slow link the time of the response counts, but not across a pause of this process.
                     self.checked_at = self.checked_at.max(Some(now.min(asked_at + 2 * CHECK_INTERVAL)));
                 } else if offsets.is_empty() {

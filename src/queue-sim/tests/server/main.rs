@@ -9,6 +9,7 @@ mod journal;
 mod paging_out;
 mod shovels;
 mod sockets;
+mod standby;
 mod stomp_peer;
 mod streams;
 mod support;

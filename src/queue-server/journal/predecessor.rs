@@ -1,0 +1,73 @@
+//! Asks which kind of server has had the journal last. The group can't say whether a server outside it is alive.
+
+use tabmq_base::time::{Instant, earliest};
+use tabmq_client::LATEST;
+use tabmq_client::net::{Net, Tag};
+
+use super::end::End;
+use super::identity::{Identity, Reply};
+use crate::JOURNAL_TOPIC;
+use crate::partition::{Partition, listed};
+use crate::retry::{Answer, Retry};
+
+/// The server with the last epoch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Predecessor {
+    /// It has joined the group.
+    Member,
+    /// It has not.
+    Outsider,
+    /// The coordinator does not know. `end` is the journal's.
+    Unknown { end: i64 },
+}
+
+/// One question about the predecessor.
+#[derive(Debug, Clone, Default)]
+pub struct Inquiry {
+    identity: Identity,
+    needs_end: bool,
+    listing: Retry,
+    found: Option<Predecessor>,
+}
+
+impl Inquiry {
+    /// Sends what is due. Returns the result once there is one.
+    pub fn advance(&mut self, now: Instant, net: &mut Net) -> Option<Predecessor> {
+        if self.found.is_some() {
+            return self.found;
+        }
+        if !self.needs_end {
+            self.identity.describe(now, net);
+        } else if self.listing.is_free(now) {
+            let topic = JOURNAL_TOPIC.into();
+            let Some(meta) = net.topic(&topic).filter(|meta| !meta.partitions.is_empty()) else {
+                return Some(Predecessor::Unknown { end: 0 });
+            };
+            self.listing.sent(Partition { topic_id: meta.id, topic, index: 0 }.list_offset(now, net, LATEST));
+        }
+        None
+    }
+
+    /// Takes a response.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+        if self.listing.ends(tag) {
+            match listed(answer) {
+                Ok(end) => self.found = Some(Predecessor::Unknown { end }),
+                Err(failure) => {
+                    self.listing.failed(now, net);
+                    End::unless_retriable(&failure, "describe")?;
+                }
+            }
+        } else if let Some(Reply::IsOutsider(known)) = self.identity.answered(now, net, tag, answer)? {
+            self.needs_end = known.is_none();
+            self.found = known
+                .map(|is_outsider| if is_outsider { Predecessor::Outsider } else { Predecessor::Member });
+        }
+        Ok(())
+    }
+
+    /// When `advance` is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        earliest(self.identity.retry.deadline(now), self.listing.deadline(now))
+    }
+}

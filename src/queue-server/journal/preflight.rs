@@ -1,0 +1,172 @@
+//! Tries a start without the fence, so that a server that can't start leaves the running one alone.
+//!
+//! It checks the permissions and the topic, reads the journal into queues of its own, and imports the definitions into
+//! these. Then it drops them: the running server goes on writing, so the real load comes after the fence.
+
+use tabmq_base::time::{Instant, earliest};
+use tabmq_base::types::ProducerId;
+use tabmq_client::net::{Net, Tag};
+use tabmq_management::{Management, Request};
+use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
+use tabmq_protocol::messages::{MetadataRequest, MetadataResponse};
+use tabmq_protocol::{ErrorCode, Response};
+use tabmq_queues::{ConnectionId, Name, Options, Queues};
+
+use super::end::End;
+use super::identity::Identity;
+use super::load::Load;
+use super::records::Pages;
+use super::topic::Topic;
+use crate::JOURNAL_TOPIC;
+use crate::partition::{Failure, REQUEST_TIMEOUT, wire_topic};
+use crate::retry::{Answer, Retry};
+
+/// The bits of Kafka's authorized operations (KIP-430).
+const NEEDED: [(i32, &str, &str); 2] = [(1 << 3, "Read", "read"), (1 << 4, "Write", "write to")];
+const DESCRIBE: i32 = 1 << 8;
+
+#[derive(Debug, Clone)]
+enum Step {
+    /// First, because the coordinator's topic waits until enough brokers have registered, and the journal's replicas
+    /// are counted after that.
+    TransactionalId,
+    Permissions,
+    /// Definitions may bind a topic of the cluster.
+    Topics,
+    Load(Box<Load>),
+}
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub struct Preflight {
+    definitions: Option<String>,
+    refuses_guest: bool,
+    step: Step,
+    identity: Identity,
+    topic: Topic,
+    metadata: Retry,
+    topics: Vec<(Name, u64)>,
+}
+
+impl Preflight {
+    /// See `Sharing` for the arguments.
+    pub fn new(now: Instant, net: &mut Net, definitions: Option<String>, refuses_guest: bool) -> Self {
+        let (identity, metadata, topics) = Default::default();
+        let (step, topic) = (Step::TransactionalId, Topic::new(now, net));
+        Self { definitions, refuses_guest, step, identity, topic, metadata, topics }
+    }
+
+    /// Sends what is due. True when all checks have passed.
+    pub fn advance(&mut self, now: Instant, net: &mut Net) -> Result<bool, End> {
+        self.topic.watch(now, net)?;
+        if matches!(self.step, Step::TransactionalId) {
+            self.identity.probe(now, net);
+            return Ok(false);
+        }
+        let Some((partition, _)) = self.topic.open(now, net) else { return Ok(false) };
+        if let Step::Load(load) = &mut self.step {
+            let Some((queues, ..)) = load.advance(now, net, &partition)? else { return Ok(false) };
+            return self.rehearse(now, queues).map(|()| true);
+        }
+        if self.metadata.is_free(now) {
+            let is_own = matches!(self.step, Step::Permissions);
+            let own = MetadataRequestTopic::default().with_name(Some(wire_topic(JOURNAL_TOPIC)));
+            let body = MetadataRequest::default()
+                .with_topics(is_own.then(|| vec![own]))
+                .with_allow_auto_topic_creation(false)
+                .with_include_topic_authorized_operations(is_own);
+            self.metadata.sent(Some(net.send_to_any(now, body.into(), 12, REQUEST_TIMEOUT)));
+        }
+        Ok(false)
+    }
+
+    /// Takes a response.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+        if self.metadata.ends(tag) {
+            let is_read = match answer {
+                Ok(Response::Metadata(body)) => self.read(body)?,
+                _ => false,
+            };
+            if !is_read {
+                self.metadata.failed(now, net);
+            }
+            return Ok(());
+        }
+        match &mut self.step {
+            Step::TransactionalId => {
+                if self.identity.answered(now, net, tag, answer)?.is_some() {
+                    self.step = Step::Permissions;
+                }
+                Ok(())
+            }
+            Step::Load(load) => load.answered(now, net, tag, answer),
+            Step::Permissions | Step::Topics => self.topic.answered(now, net, tag, answer),
+        }
+    }
+
+    /// False if the broker does not know the journal yet.
+    fn read(&mut self, body: MetadataResponse) -> Result<bool, End> {
+        if matches!(self.step, Step::Permissions) {
+            let Some(topic) = body.topics.first().filter(|topic| topic.error_code == 0) else {
+                return Ok(false);
+            };
+            check_permissions(topic.topic_authorized_operations)?;
+            if self.definitions.is_some() {
+                self.step = Step::Topics;
+                return Ok(true);
+            }
+        } else {
+            let listed = body.topics.iter().filter(|topic| topic.error_code == 0 && !topic.is_internal);
+            let names =
+                listed.filter_map(|topic| topic.name.as_ref()).filter(|name| name.as_str() != JOURNAL_TOPIC);
+            self.topics = names.map(|name| (name.as_str().into(), 0)).collect();
+        }
+        let (options, pages) = (Options { seed: 0, cache_bytes: 0 }, Pages::new(ProducerId(-1)));
+        self.step = Step::Load(Box::new(Load::following(options, pages)));
+        Ok(true)
+    }
+
+    fn rehearse(&mut self, now: Instant, mut queues: Queues) -> Result<(), End> {
+        if let Some(body) = self.definitions.take() {
+            queues.set_topics(std::mem::take(&mut self.topics));
+            let request =
+                Request { method: "POST".into(), path: "/api/definitions".into(), body, login: None };
+            let mut management = Management::default();
+            management.request(now, ConnectionId(2), request, &mut queues);
+            // A refusal comes at once. A success would wait for its commit.
+            if let Some((_, response)) = management.pop_response().filter(|(_, it)| it.status >= 300) {
+                return Err(End::Failed(format!("definitions: {}", response.body)));
+            }
+        }
+        if self.refuses_guest && queues.authenticate("guest", b"guest") {
+            return Err(End::Failed("guest: it has the password guest".to_owned()));
+        }
+        Ok(())
+    }
+
+    /// Why the checks do not end.
+    pub fn obstacle(&self, now: Instant) -> Option<String> {
+        self.identity.obstacle(now).filter(|_| matches!(self.step, Step::TransactionalId))
+    }
+
+    /// When `advance` is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        match &self.step {
+            Step::TransactionalId => self.identity.retry.deadline(now),
+            Step::Load(load) => load.retry.deadline(now),
+            Step::Permissions | Step::Topics => {
+                earliest(self.topic.retry.deadline(now), self.metadata.deadline(now))
+            }
+        }
+    }
+}
+
+/// The response itself proves Describe. A broker that does not list it does not report operations.
+fn check_permissions(allowed: i32) -> Result<(), End> {
+    let missing = NEEDED.iter().find(|(bit, ..)| allowed & DESCRIBE != 0 && allowed & bit == 0);
+    let Some((_, operation, action)) = missing else { return Ok(()) };
+    let failure = Failure::Code(ErrorCode::TopicAuthorizationFailed);
+    Err(End::Failed(format!(
+        "Can't {action} the topic {JOURNAL_TOPIC}: {failure}. The user needs the permission {operation} on the topic {JOURNAL_TOPIC}."
+    )))
+}

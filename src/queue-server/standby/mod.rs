@@ -1,0 +1,378 @@
+//! Decides when a server may take a journal that other processes share. Kafka's group membership says who should have it,
+//! and the fence makes sure that only one has it. So an active server never gives way because of the group.
+//!
+//! ```text
+//! Checking ─► Waiting (only a standby) ─► Asking ─► Claiming (no standby) ─► Active
+//!                ▲──────────────────────────┘ the host declines
+//! ```
+//!
+//! - Checking: all that could fail after the fence is tried first (`Preflight`).
+//! - Waiting: a standby is a member of the group (`member`), until no member is active and it is next (`roles`).
+//! - Asking: the host opens its ports, or declines.
+//! - Claiming: the server joins as an active member, so that no standby follows the one that it is about to fence.
+//!
+//! After an outage the coordinator may have removed all members, and a standby may be the first to return. So it takes
+//! over at once only if it has seen the active server since its last break, and otherwise after a session timeout.
+
+mod member;
+mod roles;
+
+use std::collections::VecDeque;
+use std::convert::Infallible;
+
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_client::ClientInput;
+use tabmq_client::net::{Net, Tag};
+use tabmq_protocol::ErrorCode;
+
+use crate::brokers::Brokers;
+use crate::host::{Options, Sharing};
+use crate::journal::{End, Inquiry, Journal, Predecessor, Preflight};
+use crate::partition::Failure;
+use crate::retry::Answer;
+use member::{GROUP, Member};
+use roles::Role;
+
+/// The longest wait for the group before a server starts without it, or a standby says what it waits for.
+const GROUP_WAIT: Duration = Duration::from_secs(5);
+/// The pause before a standby that has declined asks its host again.
+const DECLINE_PAUSE: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Clone)]
+enum Stage {
+    Checking(Box<Preflight>),
+    /// While it is next: its generation, and how far it is.
+    Waiting(Option<(i32, Box<Candidacy>)>),
+    Asking,
+    Claiming,
+    Active,
+}
+
+/// The steps of a standby that is next.
+#[derive(Debug, Clone, Default)]
+struct Candidacy {
+    inquiry: Option<Inquiry>,
+    /// What the first inquiry has found, and when the second one is due.
+    first: Option<(Predecessor, Instant)>,
+    /// When the inquiries allowed the takeover. A later heartbeat must confirm the generation.
+    cleared_at: Option<Instant>,
+}
+
+/// See the module's head.
+#[derive(Debug, Clone)]
+pub struct Succession {
+    is_standby: bool,
+    wanted_timeout: Duration,
+    member: Member,
+    stage: Stage,
+    /// When it began to join.
+    began_at: Instant,
+    /// The start of the contact in which it has last seen an active member.
+    saw_active_in: Option<Instant>,
+    /// The start of the contact in which it became next, until it has an epoch.
+    elected_in: Option<Instant>,
+    /// True if a server outside the group may have the journal.
+    has_outsider: bool,
+    ask_at: Instant,
+    /// Why a standby waits.
+    reason: Option<String>,
+    was_member: bool,
+    is_refused: bool,
+    warnings: VecDeque<String>,
+}
+
+impl Succession {
+    /// `net` is that of the journal.
+    pub fn new(now: Instant, net: &mut Net, options: &Options, sharing: Sharing) -> Self {
+        let Sharing { is_standby, session_timeout, definitions, refuses_guest } = sharing;
+        Self {
+            is_standby,
+            wanted_timeout: session_timeout,
+            member: Member::new(now, options.bootstrap.clone(), session_timeout),
+            stage: Stage::Checking(Box::new(Preflight::new(now, net, definitions, refuses_guest))),
+            began_at: now,
+            saw_active_in: None,
+            elected_in: None,
+            has_outsider: false,
+            ask_at: now,
+            reason: None,
+            was_member: false,
+            is_refused: false,
+            warnings: VecDeque::new(),
+        }
+    }
+
+    /// True once the journal may be fenced. Until then `answered` takes the responses on the journal's connections.
+    pub fn is_active(&self) -> bool {
+        matches!(self.stage, Stage::Active)
+    }
+
+    /// True until the host has called `admit` or `decline`.
+    pub fn is_asking(&self) -> bool {
+        matches!(self.stage, Stage::Asking)
+    }
+
+    /// True while a standby must not take clients.
+    pub fn refuses_clients(&self) -> bool {
+        self.is_standby && !self.is_active()
+    }
+
+    /// Why a standby waits, once it knows.
+    pub fn reason(&self) -> Option<&str> {
+        self.reason.as_deref()
+    }
+
+    /// True if another server may be taking the journal.
+    pub fn is_contested(&self) -> bool {
+        self.was_member && !self.is_refused && !matches!(self.member.role(), Some((_, Role::Unchanged)))
+    }
+
+    /// Why the start does not go on, if a broker has told.
+    pub fn obstacle(&self, now: Instant) -> Option<String> {
+        match &self.stage {
+            Stage::Checking(preflight) => preflight.obstacle(now),
+            Stage::Waiting(_) if now.since(self.began_at) >= GROUP_WAIT => self
+                .member
+                .failure()
+                .map(|failure| format!("the group {GROUP} has no coordinator: {failure}")),
+            _ => None,
+        }
+    }
+
+    pub fn pop_warning(&mut self) -> Option<String> {
+        self.warnings.pop_front()
+    }
+
+    /// The host is ready for clients, who find it at `label`.
+    pub fn admit(&mut self, now: Instant, label: String) {
+        if self.is_asking() {
+            (self.member.status.is_active, self.member.status.label) = (true, label);
+            (self.stage, self.began_at, self.reason) = (Stage::Claiming, now, None);
+            self.member.join();
+        }
+    }
+
+    /// The host of a standby can't take clients now. Another standby becomes next, or this one asks again.
+    pub fn decline(&mut self, now: Instant, reason: String) {
+        if self.is_asking() && self.is_standby {
+            self.member.status.is_active = false;
+            self.member.status.declines = self.member.status.declines.saturating_add(1);
+            (self.stage, self.ask_at, self.reason) =
+                (Stage::Waiting(None), now + DECLINE_PAUSE, Some(reason));
+        }
+    }
+
+    pub fn set_suspended(&mut self, is_suspended: bool) {
+        self.member.is_suspended = is_suspended;
+    }
+
+    /// An input for a connection of `Owner::Group`.
+    pub fn take(&mut self, now: Instant, input: ClientInput<Infallible>) {
+        self.member.take(now, input);
+    }
+
+    /// Takes a response on the journal's connections.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+        match &mut self.stage {
+            Stage::Checking(preflight) => preflight.answered(now, net, tag, answer),
+            Stage::Waiting(Some((_, candidacy))) => {
+                candidacy.inquiry.as_mut().map_or(Ok(()), |inquiry| inquiry.answered(now, net, tag, answer))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Does what is due.
+    pub fn advance(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        brokers: &mut Brokers,
+        journal: &mut Journal,
+    ) -> Result<(), End> {
+        if let Stage::Checking(preflight) = &mut self.stage
+            && preflight.advance(now, net)?
+        {
+            (self.stage, self.began_at) =
+                (if self.is_standby { Stage::Waiting(None) } else { Stage::Asking }, now);
+            if self.is_standby {
+                self.member.join();
+            }
+        }
+        // Further attempts would only fill the brokers' log of denials.
+        if self.is_refused && !self.was_member {
+            return self.claim(now, journal);
+        }
+        self.member.advance(now, brokers);
+        self.watch_membership()?;
+        match self.stage {
+            Stage::Waiting(_) => {
+                self.wait(now, net);
+                self.member.advance(now, brokers);
+                Ok(())
+            }
+            _ => self.claim(now, journal),
+        }
+    }
+
+    fn watch_membership(&mut self) -> Result<(), End> {
+        if let Some(failure) = self.member.take_refusal() {
+            let mut text = format!("Can't join the group {GROUP}: {failure}.");
+            if failure == Failure::Code(ErrorCode::GroupAuthorizationFailed) {
+                text += &format!(" The user needs the permission Read on the group {GROUP}.");
+            }
+            if self.refuses_clients() {
+                return Err(End::Failed(text));
+            }
+            if !std::mem::replace(&mut self.is_refused, true) {
+                let effect = if self.was_member { "A standby may replace" } else { "No standby can follow" };
+                self.warnings.push_back(format!("{effect} this queue server. {text}"));
+            }
+        }
+        let (wanted, granted) = (self.wanted_timeout.as_millis(), self.member.session_timeout().as_millis());
+        if self.member.is_known() && !std::mem::replace(&mut self.was_member, true) && wanted != granted {
+            let bound = if granted > wanted { "min" } else { "max" };
+            self.warnings.push_back(format!(
+                "the queue server's session timeout is {granted} ms, because the brokers' group.{bound}.session.timeout.ms does not allow {wanted} ms."
+            ));
+        }
+        Ok(())
+    }
+
+    fn claim(&mut self, now: Instant, journal: &mut Journal) -> Result<(), End> {
+        if matches!(self.stage, Stage::Claiming) {
+            let is_settled = self.is_standby || self.member.is_known() || self.is_refused;
+            if !is_settled && now.since(self.began_at) < GROUP_WAIT {
+                return Ok(());
+            }
+            if !is_settled {
+                let why = self.member.failure().map_or(String::new(), |failure| format!(": {failure}"));
+                self.warnings.push_back(format!(
+                    "No standby can follow this queue server until the group {GROUP} has a coordinator{why}."
+                ));
+            }
+            journal.set_in_group(!self.is_refused);
+            self.stage = Stage::Active;
+        }
+        // A standby that was paused on its way must not fence the one that has taken its place.
+        let Some(elected_in) = self.elected_in.filter(|_| self.is_active()) else { return Ok(()) };
+        if journal.has_epoch() {
+            self.elected_in = None;
+        } else if self.member.in_contact_since(now) != Some(elected_in)
+            || matches!(self.member.role(), Some((_, Role::Follower(_))))
+        {
+            return Err(End::Fenced);
+        }
+        Ok(())
+    }
+
+    fn wait(&mut self, now: Instant, net: &mut Net) {
+        let Stage::Waiting(next) = &mut self.stage else { return };
+        let contact = self.member.in_contact_since(now);
+        let (generation, contact) = match (self.member.role(), contact) {
+            (Some((generation, Role::Next)), Some(contact)) if !self.has_outsider => (generation, contact),
+            (role, _) => {
+                *next = None;
+                return self.follow(now, role.map(|(_, role)| role.clone()));
+            }
+        };
+        next.take_if(|(own, _)| *own != generation);
+        let (_, candidacy) = next.get_or_insert_with(|| (generation, Box::default()));
+        if let Some(cleared_at) = candidacy.cleared_at {
+            if self.member.was_confirmed_at(cleared_at) {
+                (self.stage, self.elected_in) = (Stage::Asking, Some(contact));
+                self.member.status.is_active = true;
+            }
+            return;
+        }
+        if candidacy.first.is_some_and(|(_, again_at)| again_at > now) || self.ask_at > now {
+            return;
+        }
+        let Some(found) = candidacy.inquiry.get_or_insert_default().advance(now, net) else { return };
+        candidacy.inquiry = None;
+        let session_timeout = self.member.session_timeout();
+        let again_at = match (candidacy.first, found) {
+            (_, Predecessor::Outsider) => None,
+            // Only a server can have written meanwhile.
+            (Some((Predecessor::Unknown { end }, _)), Predecessor::Unknown { end: later })
+                if later != end =>
+            {
+                None
+            }
+            (Some(_), _) | (_, Predecessor::Unknown { end: 0 }) => Some(now),
+            _ if self.saw_active_in == Some(contact) => Some(now),
+            (_, Predecessor::Member) => Some(contact + session_timeout),
+            (_, Predecessor::Unknown { .. }) => Some(now + session_timeout),
+        };
+        match again_at {
+            None => {
+                self.has_outsider = true;
+                self.reason = Some(format!(
+                    "the last queue server is not in the group {GROUP}, and may still be running. It is of an older \
+                     release, part of a tabmq cluster, or lacks the permission. To replace it, start a server that is no standby"
+                ));
+            }
+            Some(at) if at > now => {
+                candidacy.first = Some((found, at));
+                let seconds = session_timeout.as_millis().div_ceil(1000);
+                self.reason = Some(format!(
+                    "no queue server is active. It takes over unless one returns within {seconds} s"
+                ));
+            }
+            Some(_) => {
+                candidacy.cleared_at = Some(now);
+                self.member.confirm(now);
+            }
+        }
+    }
+
+    /// Notes why a standby that is not next waits. During a rebalance the last reason stays.
+    fn follow(&mut self, now: Instant, role: Option<Role>) {
+        let reason = match role {
+            Some(Role::Follower(label)) => {
+                (self.saw_active_in, self.has_outsider) = (self.member.in_contact_since(now), false);
+                match label.as_str() {
+                    "" => "another queue server is active".to_owned(),
+                    label => format!("the queue server on {label} is active"),
+                }
+            }
+            Some(Role::Unchanged) if self.reason.is_none() => "another standby is next".to_owned(),
+            None if self.reason.is_none()
+                && self.member.is_known()
+                && now.since(self.began_at) >= GROUP_WAIT =>
+            {
+                format!("the group {GROUP} is waiting for a server that does not answer")
+            }
+            _ => return,
+        };
+        self.reason = Some(reason);
+    }
+
+    /// Leaves the group, so that a standby need not wait for the session timeout.
+    pub fn begin_leaving(&mut self) {
+        self.member.leave();
+    }
+
+    /// Goes on leaving. Returns when that is due again, or `None` when it has left.
+    pub fn leave(&mut self, now: Instant, brokers: &mut Brokers, until: Instant) -> Option<Instant> {
+        if !self.member.is_out() {
+            self.member.advance(now, brokers);
+        }
+        earliest(self.member.deadline(now), Some(until)).filter(|_| !self.member.is_out() && now < until)
+    }
+
+    /// When `advance` is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        let own = match &self.stage {
+            Stage::Checking(preflight) => preflight.deadline(now),
+            Stage::Waiting(Some((_, candidacy))) => match &candidacy.inquiry {
+                Some(inquiry) => inquiry.deadline(now),
+                None => Some(candidacy.first.map_or(self.ask_at, |(_, at)| at.max(self.ask_at))),
+            },
+            Stage::Waiting(None) | Stage::Claiming => Some(self.began_at + GROUP_WAIT),
+            Stage::Asking | Stage::Active => None,
+        };
+        let member = self.member.deadline(now).filter(|_| self.was_member || !self.is_refused);
+        earliest(own.filter(|at| *at > now), member)
+    }
+}
