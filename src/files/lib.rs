@@ -22,6 +22,7 @@ pub mod copy;
 mod extent;
 mod fault;
 mod index;
+pub mod journal;
 mod log_file;
 mod path;
 mod positions;

@@ -41,6 +41,15 @@ impl QueuePosition {
         Some(Self { queue: key.get_u64(), partition: PartitionIndex(key.get_i32()), next })
     }
 
+    /// A position of any version. One of version 1 has the nil id, and belongs to the topic that the queue names.
+    pub(crate) fn stored(key: &[u8], value: &[u8]) -> Option<Self> {
+        let mut key = key.strip_prefix(&[KIND]).filter(|key| key.len() == 12)?;
+        let mut value = value.get(1..)?;
+        let (offset, topic) = (value.try_get_i64().ok()?, value.try_get_u128().unwrap_or(0));
+        let next = Some((TopicId(Uuid::from_u128(topic)), Offset(offset)));
+        Some(Self { queue: key.get_u64(), partition: PartitionIndex(key.get_i32()), next })
+    }
+
     /// The key of its record.
     pub fn key(&self) -> Vec<u8> {
         [&[KIND][..], &self.queue.to_be_bytes(), &self.partition.0.to_be_bytes()].concat()

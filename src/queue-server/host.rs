@@ -9,7 +9,7 @@ use tabmq_queues::Event;
 use crate::ProtocolKind;
 
 /// The topic of the journal.
-pub const JOURNAL_TOPIC: &str = "__queues";
+pub const JOURNAL_TOPIC: &str = tabmq_files::journal::TOPIC;
 /// A host stops reading a socket while this many of its bytes are not reported as `Read`.
 pub const WINDOW_BYTES: usize = 1 << 20;
 

@@ -23,6 +23,7 @@ mod server;
 mod sockets;
 mod standby;
 mod topics;
+mod warnings;
 
 pub use host::{Input, JOURNAL_TOPIC, Options, Output, Sharing, SocketId, State, WINDOW_BYTES};
 pub use journal::Damage;

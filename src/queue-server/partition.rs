@@ -40,12 +40,34 @@ pub enum Failure {
     Net(NetError),
     /// The broker has answered with this error.
     Code(ErrorCode),
+    /// The broker has refused for good. The text has the error's name and the broker's reason.
+    Explained(String),
 }
 
 impl Failure {
     /// `Ok` for the code 0.
     pub fn check(code: i16) -> Result<(), Self> {
         ErrorCode::try_from_code(code).map_or(Ok(()), |error| Err(Self::Code(error)))
+    }
+
+    /// An error that is not retriable, with the broker's sentence if there is one.
+    pub fn explained(error: ErrorCode, sentence: &str) -> Self {
+        let (name, sentence) = (wire_name(error), sentence.replace(char::is_control, " "));
+        Self::Explained(if sentence.is_empty() {
+            name.to_string()
+        } else {
+            format!("{name} ({sentence:.500})")
+        })
+    }
+
+    /// The failure of an operation on a topic. If the cluster has denied it, the text says which ACL is missing.
+    pub fn naming(&self, operation: &str, topic: &str) -> String {
+        match self {
+            Self::Code(ErrorCode::TopicAuthorizationFailed) => {
+                format!("{self}. The user needs the permission {operation} on the topic {topic}.")
+            }
+            _ => self.to_string(),
+        }
     }
 
     /// For a response that lacks what was asked.
@@ -58,6 +80,7 @@ impl Failure {
         match self {
             Self::Net(error) => !matches!(error, NetError::Unsupported(_)),
             Self::Code(error) => error.is_retriable() || *error == ErrorCode::UnknownServerError,
+            Self::Explained(_) => false,
         }
     }
 }
@@ -73,6 +96,7 @@ impl std::fmt::Display for Failure {
         match self {
             Self::Net(error) => f.write_str(&ClientError::from(error).message),
             Self::Code(error) => f.write_str(&wire_name(*error)),
+            Self::Explained(text) => f.write_str(text),
         }
     }
 }

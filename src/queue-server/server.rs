@@ -149,7 +149,8 @@ impl Server {
 
     /// The next warning that does not concern the queues.
     pub fn pop_warning(&mut self) -> Option<String> {
-        self.succession.as_mut()?.pop_warning()
+        let early = self.succession.as_mut().and_then(|it| it.pop_warning());
+        early.or_else(|| self.journal.pop_warning()).or_else(|| self.topics.pop_warning())
     }
 
     /// Takes one input.

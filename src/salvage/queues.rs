@@ -8,19 +8,6 @@ use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record};
 
 pub const QUEUES_TOPIC: &str = "__queues";
-/// For a topic whose own configs are lost. As in `queue-server/journal/topic.rs`.
-pub const QUEUES_CONFIGS: [(&str, &str); 10] = [
-    ("cleanup.policy", "compact,delete"),
-    ("retention.ms", "-1"),
-    ("retention.bytes", "-1"),
-    ("segment.bytes", "1048576"),
-    ("max.message.bytes", "4194304"),
-    ("min.compaction.lag.ms", "30000"),
-    ("min.cleanable.dirty.ratio", "0.9"),
-    ("delete.retention.ms", "120000"),
-    ("compression.type", "producer"),
-    ("unclean.leader.election.enable", "false"),
-];
 
 const VERSION: u8 = 1;
 const VHOST: u8 = 1;

@@ -15,7 +15,7 @@ use crate::host::{Host, Stopped};
 use crate::merge::Merge;
 use crate::metadata::Metadata;
 use crate::orphans::{is_invented, recognize};
-use crate::queues::{QUEUES_CONFIGS, QUEUES_TOPIC, Queues};
+use crate::queues::{QUEUES_TOPIC, Queues};
 use crate::report::{Gap, GroupEntry, PartitionEntry, Position, Report, TopicEntry};
 use crate::survey::{Log, Survey};
 use crate::writer::Writer;
@@ -174,7 +174,8 @@ impl Salvage {
             let mut configs =
                 self.metadata.configs.remove(&Resource::Topic(name.clone())).unwrap_or_default();
             if name.as_str() == QUEUES_TOPIC && configs.is_empty() {
-                configs.extend(QUEUES_CONFIGS.map(|(name, value)| (name.to_owned(), value.to_owned())));
+                let usual = tabmq_files::journal::topic_configs();
+                configs.extend(usual.into_iter().map(|(name, value)| (name.to_owned(), value)));
             }
             let (mut partitions, mut replication_factor) = (Vec::new(), 1);
             for partition in (0..=logs.keys().next_back().map_or(0, |last| last.0)).map(PartitionIndex) {

@@ -1,5 +1,7 @@
 //! Why a server can't go on with its journal.
 
+use tabmq_protocol::ErrorCode;
+
 use crate::JOURNAL_TOPIC;
 use crate::partition::Failure;
 
@@ -21,7 +23,20 @@ impl End {
         if failure.is_retriable() {
             return Ok(());
         }
-        let reason = format!("Can't {action} the topic {JOURNAL_TOPIC}: {failure}");
-        Err(Self::Failed(if action == "read" { format!("{reason}. {SALVAGE}") } else { reason }))
+        let operation = match action {
+            "create" => "Create",
+            "describe the configs of" => "DescribeConfigs",
+            "read" => "Read",
+            "write to" => "Write",
+            _ => "Describe",
+        };
+        let reason =
+            format!("Can't {action} the topic {JOURNAL_TOPIC}: {}", failure.naming(operation, JOURNAL_TOPIC));
+        let is_denied = *failure == Failure::Code(ErrorCode::TopicAuthorizationFailed);
+        Err(Self::Failed(if action == "read" && !is_denied {
+            format!("{reason}. {SALVAGE}")
+        } else {
+            reason
+        }))
     }
 }

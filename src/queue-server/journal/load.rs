@@ -5,6 +5,7 @@
 //! anew when the leader changes. A pass that takes longer than that time counts only if the one before has seen as many
 //! records, since then none was removed.
 
+use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_client::net::{Net, Tag};
 use tabmq_client::{EARLIEST, LATEST};
@@ -48,6 +49,8 @@ struct Pass {
     count: u64,
     start: i64,
     reports: Reports,
+    /// The keys of the migrations that have not ended.
+    markers: Vec<Bytes>,
 }
 
 impl Load {
@@ -81,10 +84,13 @@ impl Load {
         partition: &Partition,
     ) -> Result<Option<(Queues, i64, Reports)>, End> {
         let until = self.until.unwrap_or(i64::MAX);
-        if let Some(Pass { mut queues, began_at, count, start, mut reports, .. }) =
+        if let Some(Pass { mut queues, began_at, count, start, mut reports, markers, .. }) =
             self.pass.take_if(|pass| pass.next >= until)
             && (self.last_count.replace(count) == Some(count) || now.since(began_at) < self.tombstones_kept)
         {
+            if !markers.is_empty() {
+                return Err(half_moved());
+            }
             queues.loaded(now).map_err(unreadable)?;
             queues.take_repairs().iter().for_each(|repair| reports.repaired(start..until, repair));
             return Ok(Some((queues, until, reports)));
@@ -136,6 +142,7 @@ impl Load {
                     count: 0,
                     start: next,
                     reports: Reports::default(),
+                    markers: Vec::new(),
                 });
                 Ok(true)
             }
@@ -154,8 +161,12 @@ impl Load {
                 Ok(true)
             }
             Page::Searching => Ok(true),
-            Page::Records { records, foreign, offsets, high_watermark, .. } => {
+            Page::Records { records, foreign, markers, offsets, high_watermark, .. } => {
                 let until = *self.until.insert(if self.is_following { high_watermark } else { until });
+                for (key, is_set) in markers {
+                    pass.markers.retain(|own| *own != key);
+                    pass.markers.extend(is_set.then(|| Bytes::copy_from_slice(&key)));
+                }
                 foreign.into_iter().for_each(|offsets| pass.reports.foreign(offsets));
                 pass.count += records.len() as u64;
                 pass.next = offsets.end;
@@ -172,6 +183,13 @@ impl Load {
             Page::Failed => Ok(false),
         }
     }
+}
+
+fn half_moved() -> End {
+    End::Failed(format!(
+        "The topic {JOURNAL_TOPIC} has only a part of the queues, because a migration is still running or was interrupted. \
+         Wait for `tabmq migrate` to finish, or run it again. To start without these queues, delete the topic."
+    ))
 }
 
 fn unreadable(LoadError(reason): LoadError) -> End {

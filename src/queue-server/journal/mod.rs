@@ -275,6 +275,14 @@ impl Journal {
         }
     }
 
+    /// The next warning about the topic.
+    pub fn pop_warning(&mut self) -> Option<String> {
+        self.topic.warnings.pop().or_else(|| match &mut self.phase {
+            Phase::Open(open) => open.trim.warnings.pop(),
+            _ => None,
+        })
+    }
+
     /// Why step 1 does not end.
     pub fn obstacle(&self, now: Instant) -> Option<String> {
         self.identity.obstacle(now).filter(|_| !self.has_epoch())

@@ -144,6 +144,11 @@ impl Preflight {
         Ok(())
     }
 
+    /// The next warning about the topic.
+    pub fn pop_warning(&mut self) -> Option<String> {
+        self.topic.warnings.pop()
+    }
+
     /// Why the checks do not end.
     pub fn obstacle(&self, now: Instant) -> Option<String> {
         self.identity.obstacle(now).filter(|_| matches!(self.step, Step::TransactionalId))

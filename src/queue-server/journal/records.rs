@@ -4,6 +4,8 @@
 //! key of a fence     0xff, "fence"
 //! value of a fence   u8 version (0), i64 producer id, i16 producer epoch; big-endian
 //! ```
+//!
+//! A migration writes a fence without a producer, and a `Marker` that it deletes when the journal is whole.
 
 use std::ops::Range;
 
@@ -11,6 +13,7 @@ use bytes::Bytes;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{ProducerEpoch, ProducerId};
 use tabmq_client::net::{Net, Tag};
+use tabmq_files::journal::Marker;
 use tabmq_protocol::records::decode_records;
 use tabmq_protocol::{ErrorCode, Response};
 use tabmq_queues::Record;
@@ -20,8 +23,7 @@ use crate::JOURNAL_TOPIC;
 use crate::partition::{Failure, Fetched, Partition, fetched};
 use crate::retry::Answer;
 
-/// The key of all fences.
-pub const FENCE_KEY: &[u8] = b"\xfffence";
+pub use tabmq_files::journal::FENCE_KEY;
 
 /// An idempotent producer.
 pub type Producer = (ProducerId, ProducerEpoch);
@@ -44,6 +46,8 @@ pub enum Page {
         has_ordered: bool,
         /// The keys of the tombstones that were written ahead.
         removals: Vec<Bytes>,
+        /// The keys of a migration's markers, in order, each with false for a tombstone.
+        markers: Vec<(Bytes, bool)>,
         /// The offsets that were read. There may be none.
         offsets: Range<i64>,
         /// The end of the committed records.
@@ -128,7 +132,7 @@ impl Pages {
 
     fn decode(&self, fetched: &Fetched, wanted: &Range<i64>) -> Page {
         let (mut records, mut foreign, mut has_ordered) = (Vec::new(), Vec::<Range<i64>>::new(), false);
-        let mut removals = Vec::new();
+        let (mut removals, mut markers) = (Vec::new(), Vec::new());
         let mut offsets = wanted.start..fetched.next.min(wanted.end);
         for (header, batch) in fetched.batches.iter().filter(|(header, _)| header.base_offset.0 < wanted.end)
         {
@@ -147,7 +151,9 @@ impl Pages {
             for one in decoded.into_iter().filter(|one| own.contains(&one.offset.0)) {
                 let (offset, record) =
                     (one.offset.0, Record { key: one.key.unwrap_or_default(), value: one.value });
-                if is_ours || is_fence(&record) || !record.is_foreign() {
+                if Marker::source_in(&record.key).is_some() {
+                    markers.push((record.key, record.value.is_some()));
+                } else if is_ours || is_fence(&record) || !record.is_foreign() {
                     has_ordered |= header.producer_id.is_some() && !is_fence(&record);
                     if header.producer_id.is_none() && record.value.is_none() {
                         removals.push(record.key.clone());
@@ -164,6 +170,7 @@ impl Pages {
             foreign,
             has_ordered,
             removals,
+            markers,
             offsets,
             high_watermark: fetched.high_watermark,
         }

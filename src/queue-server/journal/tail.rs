@@ -129,7 +129,7 @@ impl Tail {
             // A successor's fence may have been there. A new server reports the damage.
             Page::Damaged(_) => return Err(End::Fenced),
             Page::Searching => self.is_wanted = true,
-            Page::Records { records, foreign, has_ordered, removals, offsets, high_watermark } => {
+            Page::Records { records, foreign, has_ordered, removals, offsets, high_watermark, .. } => {
                 let mut fences = records.iter().filter(|(_, record)| record.key == FENCE_KEY);
                 if fences.any(|(_, fence)| fence.value.as_ref() != Some(&self.fence))
                     || has_ordered && !self.has_fenced

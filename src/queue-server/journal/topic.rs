@@ -2,32 +2,20 @@
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{TopicName, Uuid};
+use tabmq_client::NetError;
 use tabmq_client::net::{Net, Tag};
+use tabmq_files::journal::{check_topic, topic_settings};
 use tabmq_protocol::messages::DescribeConfigsRequest;
 use tabmq_protocol::messages::describe_configs_request::DescribeConfigsResource;
-use tabmq_protocol::{ErrorCode, Response};
+use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::end::End;
 use crate::JOURNAL_TOPIC;
 use crate::creation::{Creation, Progress};
 use crate::partition::{Failure, Partition, REQUEST_TIMEOUT};
 use crate::retry::{Answer, Retry};
+use crate::warnings::Warnings;
 
-const CONFIGS: [(&str, &str); 10] = [
-    ("cleanup.policy", "compact,delete"),
-    ("retention.ms", "-1"),
-    ("retention.bytes", "-1"),
-    // Trimming frees whole segments only, and the last one stays on each replica. This is Kafka's least, and holds each batch.
-    ("segment.bytes", "1048576"),
-    ("max.message.bytes", "4194304"),
-    // Most records are trimmed by then, which costs much less than compacting them.
-    ("min.compaction.lag.ms", "30000"),
-    // Each pass of the cleaner reads the log from its start, and a backlog has nothing to remove.
-    ("min.cleanable.dirty.ratio", "0.9"),
-    ("delete.retention.ms", "120000"),
-    ("compression.type", "producer"),
-    ("unclean.leader.election.enable", "false"),
-];
 /// A broker that lags behind may not know the topic. If none has known it for this long, it is deleted.
 const UNKNOWN_MAX: Duration = Duration::from_secs(2);
 /// DescribeConfigs' `resource_type` for a topic.
@@ -46,6 +34,8 @@ pub struct Topic {
     metadata_version: u64,
     /// The request that creates or describes the topic.
     pub retry: Retry,
+    /// About the topic's configs.
+    pub warnings: Warnings,
 }
 
 impl Topic {
@@ -53,15 +43,15 @@ impl Topic {
     pub fn new(now: Instant, net: &mut Net) -> Self {
         let name = TopicName::from(JOURNAL_TOPIC);
         net.want_topic(now, &name);
-        let creation = Creation::new(JOURNAL_TOPIC, CONFIGS.map(|(name, value)| (name, value.to_owned())));
         Self {
             name,
             id: None,
-            creation,
+            creation: Creation::new(JOURNAL_TOPIC, topic_settings()),
             tombstones_kept: None,
             unknown_since: None,
             metadata_version: 0,
             retry: Retry::default(),
+            warnings: Warnings::default(),
         }
     }
 
@@ -109,42 +99,54 @@ impl Topic {
         if !self.retry.ends(tag) {
             return Ok(());
         }
-        let failure = match answer {
-            Ok(Response::DescribeConfigs(body)) => {
-                let result = body.results.into_iter().next().unwrap_or_default();
-                let Err(failure) = Failure::check(result.error_code) else {
-                    let find = |name: &str| result.configs.iter().find(|one| one.name.as_str() == name);
-                    return self
-                        .check(|name| find(name).and_then(|one| one.value.as_deref()).unwrap_or_default());
-                };
-                failure
-            }
-            answer => match self.creation.answered(answer) {
-                Ok(Progress::Counted) => return Ok(()),
-                Ok(Progress::Created | Progress::Unchanged) => {
+        let (failure, action) = match tag.api {
+            ApiKey::DescribeConfigs => match configs(answer) {
+                Ok(configs) => return self.check(net, &configs),
+                Err(Failure::Net(NetError::Unsupported(_))) => {
+                    self.warnings.add(format!(
+                        "the cluster does not serve DescribeConfigs. Make sure that no retention limit applies to the topic {JOURNAL_TOPIC}"
+                    ));
+                    return self.check(net, &[]);
+                }
+                Err(failure) => (failure, "describe the configs of"),
+            },
+            _ => match self.creation.answered(answer) {
+                Ok(Progress::Continues) => return Ok(()),
+                Ok(progress) => {
+                    if let Progress::Created(warnings) = progress {
+                        warnings.into_iter().for_each(|text| self.warnings.add(text));
+                    }
                     self.unknown_since = None;
                     net.refresh(now);
                     return Ok(());
                 }
-                Err(failure) => failure,
+                Err(failure) => (failure, "create"),
             },
         };
         self.retry.failed(now, net);
-        End::unless_retriable(&failure, if self.id.is_some() { "describe" } else { "create" })
+        End::unless_retriable(&failure, action)
     }
 
-    /// Somebody else may have created the topic. With retention it would lose confirmed messages.
-    fn check<'a>(&mut self, config: impl Fn(&str) -> &'a str) -> Result<(), End> {
-        for name in ["retention.ms", "retention.bytes"] {
-            if config("cleanup.policy").contains("delete") && config(name) != "-1" {
-                let value = config(name);
-                return Err(End::Failed(format!(
-                    "The topic {JOURNAL_TOPIC} has {name}={value}, which would delete messages. Set it to -1, or delete the topic."
-                )));
-            }
+    /// Somebody else may have created the topic, and a policy may have left it with the cluster's defaults.
+    fn check(&mut self, net: &Net, configs: &[(String, String)]) -> Result<(), End> {
+        let config = |name: &str| configs.iter().find(|(own, _)| own == name).map(|(_, value)| value.clone());
+        let partitions = net.topic(&self.name).map_or(1, |topic| topic.partitions.len());
+        for text in check_topic(partitions, config).map_err(End::Failed)? {
+            self.warnings.add(text);
         }
-        self.tombstones_kept =
-            Some(Duration::from_millis(config("delete.retention.ms").parse().unwrap_or(0)));
+        let kept = config("delete.retention.ms").and_then(|value| value.parse().ok());
+        self.tombstones_kept = Some(Duration::from_millis(kept.unwrap_or(0)));
         Ok(())
     }
+}
+
+fn configs(answer: Answer) -> Result<Vec<(String, String)>, Failure> {
+    let Response::DescribeConfigs(body) = answer? else { return Err(Failure::incomplete()) };
+    let result = body.results.into_iter().next().ok_or_else(Failure::incomplete)?;
+    Failure::check(result.error_code)?;
+    Ok(result
+        .configs
+        .into_iter()
+        .filter_map(|one| Some((one.name.to_string(), one.value?.to_string())))
+        .collect())
 }

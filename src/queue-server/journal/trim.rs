@@ -2,15 +2,20 @@
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_client::net::{Net, Tag};
+use tabmq_protocol::ErrorCode;
 use tabmq_queues::Queues;
 use tabmq_queues::mutation::{Mutation, mutated};
 
 use super::tail::Tail;
-use crate::partition::{Partition, deleted};
+use crate::JOURNAL_TOPIC;
+use crate::partition::{Failure, Partition, deleted};
 use crate::retry::Answer;
+use crate::warnings::Warnings;
 
 /// The time between two trims. Each is a write on every replica.
 const INTERVAL: Duration = Duration::from_secs(1);
+/// The same after a refusal, which the broker may log.
+const REFUSED_INTERVAL: Duration = Duration::from_secs(60);
 /// DeleteRecords has no topic id, and would hit a new topic with the same name. So it follows a request that has one
 /// within this time.
 pub const CHECK_AGE_MAX: Duration = Duration::from_millis(1500);
@@ -24,6 +29,8 @@ pub struct Trim {
     due_at: Option<Instant>,
     /// The request in flight, and its offset.
     asked: Option<(Tag, i64)>,
+    /// That the cluster refuses.
+    pub warnings: Warnings,
 }
 
 impl Trim {
@@ -55,13 +62,22 @@ impl Trim {
         }
     }
 
-    /// Takes a response. No failure ends the server: a log that is being compacted refuses, and compaction frees space too.
+    /// Takes a response. No failure ends the server: compaction frees space too.
     pub fn answered(&mut self, now: Instant, tag: Tag, answer: Answer) {
         let Some((_, offset)) = self.asked.take_if(|(own, _)| *own == tag) else { return };
         match deleted(answer) {
             Ok(()) => self.done = offset,
             Err(failure) if failure.is_retriable() => self.schedule(now),
-            Err(_) => {}
+            Err(Failure::Code(ErrorCode::OffsetOutOfRange)) => {}
+            // A topic without the policy `delete` is meant to be compacted only.
+            Err(Failure::Code(ErrorCode::PolicyViolation)) => self.due_at = Some(now + REFUSED_INTERVAL),
+            Err(failure) => {
+                self.due_at = Some(now + REFUSED_INTERVAL);
+                self.warnings.add(format!(
+                    "the topic {JOURNAL_TOPIC} shrinks only if it is compacted, because its old records can't be deleted: {}",
+                    failure.naming("Delete", JOURNAL_TOPIC)
+                ));
+            }
         }
     }
 

@@ -174,7 +174,11 @@ impl Succession {
     /// Takes a response on the journal's connections.
     pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
         match &mut self.stage {
-            Stage::Checking(preflight) => preflight.answered(now, net, tag, answer),
+            Stage::Checking(preflight) => {
+                let result = preflight.answered(now, net, tag, answer);
+                self.warnings.extend(std::iter::from_fn(|| preflight.pop_warning()));
+                result
+            }
             Stage::Waiting(Some((_, candidacy))) => {
                 candidacy.inquiry.as_mut().map_or(Ok(()), |inquiry| inquiry.answered(now, net, tag, answer))
             }

@@ -8,8 +8,8 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::Compression;
 use tabmq_client::net::{Net, Tag};
 use tabmq_client::{
-    CallId, Client, ClientInput, ClientOptions, ClientOutput, NetOutput, Partitioner, Producer, ProducerCall,
-    ProducerOptions, ProducerReply, SendResult,
+    CallId, Client, ClientInput, ClientOptions, ClientOutput, FailureKind, NetOutput, Partitioner, Producer,
+    ProducerCall, ProducerOptions, ProducerReply, SendResult,
 };
 use tabmq_protocol::messages::DeleteTopicsRequest;
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
@@ -21,6 +21,7 @@ use super::convert::to_record;
 use crate::creation::{Creation, Progress};
 use crate::partition::{Failure, REQUEST_TIMEOUT, wire_topic};
 use crate::retry::{Answer, Retry};
+use crate::warnings::Warnings;
 
 /// After this long, a change fails. It may still take effect.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -61,6 +62,8 @@ pub struct Changes {
     producer: Producer,
     /// When the producer needs a turn.
     producer_at: Option<Instant>,
+    /// Refused configs, and failures of which no client may learn the reason.
+    pub warnings: Warnings,
 }
 
 impl std::fmt::Debug for Changes {
@@ -83,9 +86,9 @@ impl Changes {
             transactional: None,
             create_topics: false,
         };
-        let (topics, busy, requests, appends) = Default::default();
+        let (topics, busy, requests, appends, warnings) = Default::default();
         let producer = Producer::uncompressed(options, seed, tabmq_protocol::Wire::ALL);
-        Self { topics, busy, requests, appends, producer, producer_at: None }
+        Self { topics, busy, requests, appends, producer, producer_at: None, warnings }
     }
 
     /// Adds a change.
@@ -141,6 +144,12 @@ impl Changes {
                     {
                         queues.topic_appended(id, partition, offset);
                     }
+                    if let Err(FailureKind::Protocol(error)) = result.as_ref().map_err(|error| &error.kind)
+                        && !error.is_retriable()
+                    {
+                        let reason = Failure::Code(*error).naming("Write", &name);
+                        self.warnings.add(format!("can't write to the topic {name}: {reason}"));
+                    }
                     queues.topic_done(id, result.map(|_| false).map_err(|error| error.message));
                 }
                 ClientOutput::Event(()) => {}
@@ -189,18 +198,26 @@ impl Changes {
         let Some(name) = self.requests.remove(&tag) else { return };
         let Some(topic) = self.topics.get_mut(&name) else { return };
         topic.retry.ends(tag);
-        let (id, result) = match topic.waiting.front_mut() {
-            Some((id, Change::Create(creation))) => (*id, creation.answered(answer)),
-            Some((id, _)) => (*id, deleted(answer).map(|()| Progress::Unchanged)),
+        let (id, operation, result) = match topic.waiting.front_mut() {
+            Some((id, Change::Create(creation))) => (*id, "Create", creation.answered(answer)),
+            Some((id, _)) => (*id, "Delete", deleted(answer).map(|()| Progress::Unchanged)),
             None => return,
         };
         match result {
-            Ok(Progress::Counted) => return,
-            Ok(progress) => catalog.finish_after_round(now, id, progress == Progress::Created),
+            Ok(Progress::Continues) => return,
+            Ok(Progress::Unchanged) => catalog.finish_after_round(now, id, false),
+            Ok(Progress::Created(warnings)) => {
+                warnings.into_iter().for_each(|text| self.warnings.add(text));
+                catalog.finish_after_round(now, id, true);
+            }
             Err(failure) if failure.is_retriable() && topic.until > Some(now) => {
                 return topic.retry.failed(now, net);
             }
-            Err(failure) => queues.topic_done(id, Err(failure.to_string())),
+            Err(failure) => {
+                let reason = failure.naming(operation, &name);
+                self.warnings.add(format!("can't {} the topic {name}: {reason}", operation.to_lowercase()));
+                queues.topic_done(id, Err(reason));
+            }
         }
         topic.waiting.pop_front();
         let later = std::mem::take(topic).waiting;

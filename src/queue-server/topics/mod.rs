@@ -6,6 +6,7 @@ mod changes;
 mod convert;
 mod reader;
 mod readers;
+mod settings;
 
 use std::convert::Infallible;
 
@@ -22,6 +23,7 @@ use crate::creation::Creation;
 use catalog::Catalog;
 use changes::{Change, Changes};
 use readers::Readers;
+use settings::stream_settings;
 
 /// See the module's head.
 #[derive(Debug, Clone)]
@@ -76,7 +78,7 @@ impl Topics {
                 queues.topic_done(id, Err(format!("the topic '{topic}' is internal")));
             }
             TopicRequest::Create { id, topic, configs } => {
-                let creation = Creation::new(&topic, configs);
+                let creation = Creation::new(&topic, stream_settings(configs));
                 self.changes.push(now, id, topic, Change::Create(creation));
             }
             TopicRequest::Delete { id, topic } => self.changes.push(now, id, topic, Change::Delete),
@@ -116,6 +118,11 @@ impl Topics {
             }
         }
         std::iter::from_fn(|| net.pop_output()).for_each(|output| brokers.push(Owner::Topics, output));
+    }
+
+    /// The next warning about a topic.
+    pub fn pop_warning(&mut self) -> Option<String> {
+        self.changes.warnings.pop().or_else(|| self.readers.warnings.pop())
     }
 
     /// True if no append is under way.

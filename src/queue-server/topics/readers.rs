@@ -16,12 +16,15 @@ use tabmq_queues::{Queues, ReaderId, StreamOffset};
 use super::reader::{Cursor, Position, Reader, timestamp_of};
 use crate::partition::{Failure, Fetched, Partition, REQUEST_TIMEOUT, TOPIC_ID_VERSION, listed};
 use crate::retry::Answer;
+use crate::warnings::Warnings;
 
 /// How long a leader holds a Fetch without records. A cursor that reaches the end joins the next one.
 const FETCH_WAIT: Duration = Duration::from_millis(250);
 const PARTITION_BYTES: i32 = 512 << 10;
 const FETCH_BYTES: i32 = 4 << 20;
 const FAILURE_PAUSE: Duration = Duration::from_millis(100);
+/// The same after a denial, which the broker may log.
+const DENIED_PAUSE: Duration = Duration::from_secs(2);
 /// After this long without its start offsets, a reader reports a failure.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -51,6 +54,8 @@ pub struct Readers {
     metadata_version: u64,
     /// The reader that comes first in the next plans.
     first: u64,
+    /// The topics that may not be read.
+    pub warnings: Warnings,
 }
 
 impl Readers {
@@ -136,6 +141,9 @@ impl Readers {
         }
         let meta = net.topic(&reader.topic);
         meta.into_iter().for_each(|meta| reader.follow(meta, id, queues));
+        if meta.is_some_and(|meta| meta.error == Some(ErrorCode::TopicAuthorizationFailed)) {
+            self.warnings.add(denied(&reader.topic));
+        }
         if let Some(until) = reader.opens_until {
             let is_located = |cursor: &Cursor| matches!(cursor.position, Position::At(_));
             let result = match meta.map(|meta| meta.error) {
@@ -273,6 +281,10 @@ impl Readers {
                         cursor.found_out_of_range(now);
                     }
                     cursor.not_before = now + FAILURE_PAUSE;
+                    if *failure == Failure::Code(ErrorCode::TopicAuthorizationFailed) {
+                        cursor.not_before = now + DENIED_PAUSE;
+                        self.warnings.add(denied(&asked.partition.topic));
+                    }
                     net.refresh(now);
                 }
             }
@@ -283,4 +295,9 @@ impl Readers {
     pub fn deadline(&self) -> Option<Instant> {
         self.due_at
     }
+}
+
+fn denied(topic: &TopicName) -> String {
+    let reason = Failure::Code(ErrorCode::TopicAuthorizationFailed).naming("Read", topic.as_str());
+    format!("can't read the topic {topic}: {reason}")
 }

@@ -37,6 +37,34 @@ fn a_journal_with_retention_is_refused() {
 }
 
 #[test]
+fn a_journal_that_takes_only_small_batches_is_refused() {
+    let mut h = Harness::without_server(1, 1, &[]);
+    create_topic(&mut h, JOURNAL_TOPIC, 1, &[("cleanup.policy", "compact"), ("max.message.bytes", "262144")]);
+    let server = h.start_server();
+    assert!(
+        matches!(h.state_of(server), State::Failed(reason) if reason.contains("max.message.bytes=262144"))
+    );
+    assert!(h.records(JOURNAL_TOPIC, 0).is_empty());
+}
+
+#[test]
+fn a_journal_that_is_only_compacted_works_in_its_first_partition() {
+    let mut h = Harness::without_server(1, 1, &[]);
+    create_topic(&mut h, JOURNAL_TOPIC, 3, &[("cleanup.policy", "compact")]);
+    let server = h.start_server();
+    let socket = publisher(&mut h);
+    publish(&mut h, socket, 0..100, 10_000);
+    assert!(h.confirmed(socket, 100));
+    assert_eq!(work_off(&mut h, 100), all(0..100));
+    h.run_for(3 * SECOND);
+    let mut server = h.host.server(server).unwrap().clone();
+    assert!(server.pop_warning().unwrap().contains("has 3 partitions"));
+    assert_eq!(server.pop_warning(), None);
+    h.restart_server();
+    assert_eq!((drain(&mut h), journal_log(&h).0.start), (Vec::new(), 0));
+}
+
+#[test]
 fn connections_outlive_a_leader_that_is_killed_or_hangs() {
     for seed in 0..6 {
         let mut h = Harness::new(seed, 3);

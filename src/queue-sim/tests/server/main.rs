@@ -6,6 +6,7 @@ mod full_disk;
 mod jms;
 mod jms_bad_input;
 mod journal;
+mod migration;
 mod paging_out;
 mod shovels;
 mod sockets;

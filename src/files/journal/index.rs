@@ -1,0 +1,251 @@
+//! The state of a journal, which is the latest value of each key. Two journals with the same state have the same queues.
+//! Of a message it keeps only checksums.
+
+use std::collections::BTreeMap;
+
+use bytes::{Buf, Bytes};
+use tabmq_protocol::batch::{BatchError, batches};
+use tabmq_protocol::checksum::crc32c;
+use tabmq_protocol::records::{Record, decode_records};
+
+use super::definitions::{self, Queue};
+use super::marker::{FENCE_KEY, Marker};
+use crate::positions::QueuePosition;
+
+const CONTENT: u8 = 16;
+const ENTRY: u8 = 17;
+/// Added to the number of a content's piece, which then is no queue's id.
+const PIECE: u64 = 1 << 63;
+
+/// How a copy differs from its source. Positions count as equal, because a migration translates them.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Difference {
+    /// The number of keys that the copy lacks, or has another value for.
+    pub missing: usize,
+    /// The keys that only the copy has.
+    pub extra: Vec<Vec<u8>>,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub struct Index {
+    /// The offset to read next.
+    pub next: i64,
+    /// The number of offsets that compaction has removed from what was read.
+    pub gaps: i64,
+    /// The highest id of a message, also of one that is gone. Ids rise.
+    pub last_id: u64,
+    /// True if the last record is the end of a migration, so no server has started since.
+    pub is_unused: bool,
+    /// True if a newer tabmq has written the journal.
+    pub is_newer: bool,
+    /// The sources of the migrations under way. With false if a server has written between the migration's check and its marker.
+    pub markers: BTreeMap<String, bool>,
+    /// The offset after the last record that is neither a fence nor a marker.
+    changed_to: i64,
+    definitions: BTreeMap<Bytes, Bytes>,
+    /// The checksums of entries and contents, by queue or piece, and message.
+    messages: BTreeMap<(u64, u64), u32>,
+}
+
+impl Index {
+    /// An index that begins at the log start offset.
+    pub fn new(start: i64) -> Self {
+        Self { next: start, ..Self::default() }
+    }
+
+    /// Adds the whole batches of a fetch at `next` that begin before `until`. Like the server, it ignores transactions.
+    pub fn add(&mut self, log: &Bytes, until: i64) -> Result<(), BatchError> {
+        for found in batches(log) {
+            let (header, range) = match found {
+                Err(BatchError::CutShort) => break,
+                found => found?,
+            };
+            let (from, to) = (self.next, header.next_offset().0);
+            if header.base_offset.0 >= until {
+                self.skip_to(until);
+                break;
+            }
+            let mut records = decode_records(&log.slice(range))?;
+            records.retain(|record| record.offset.0 >= from);
+            self.gaps += (to - from).max(0) - records.len() as i64;
+            self.next = from.max(to);
+            records.into_iter().filter(|_| !header.is_control()).for_each(|record| self.apply(record));
+        }
+        Ok(())
+    }
+
+    /// The journal has no records from `next` up to this offset.
+    pub fn skip_to(&mut self, offset: i64) {
+        self.gaps += (offset - self.next).max(0);
+        self.next = self.next.max(offset);
+    }
+
+    fn apply(&mut self, Record { offset, key, value, .. }: Record) {
+        let key = key.unwrap_or_default();
+        if let Some(source) = Marker::source_in(&key) {
+            return self.apply_marker(String::from_utf8_lossy(source).into_owned(), value);
+        }
+        self.is_unused = false;
+        if key != FENCE_KEY {
+            self.changed_to = offset.0 + 1;
+        }
+        match (message_key(&key), value) {
+            (Some(key), Some(value)) => {
+                self.last_id = self.last_id.max(key.1);
+                self.messages.insert(key, crc32c(&value));
+            }
+            (Some(key), None) => drop(self.messages.remove(&key)),
+            (None, Some(value)) if definitions::is_definition(&key) => {
+                self.is_newer |= definitions::is_newer(&key, &value);
+                // Copies, so that the batch can be freed.
+                self.definitions.insert(Bytes::copy_from_slice(&key), Bytes::copy_from_slice(&value));
+            }
+            (None, _) => drop(self.definitions.remove(&key)),
+        }
+    }
+
+    fn apply_marker(&mut self, source: String, value: Option<Bytes>) {
+        self.is_unused = value.is_none();
+        let Some(value) = value else {
+            self.markers.remove(&source);
+            return;
+        };
+        let marker = Marker::read(&value);
+        self.is_newer |= marker.is_none();
+        self.markers.entry(source).or_insert(marker.is_some_and(|it| self.changed_to <= it.checked_to));
+    }
+
+    /// The definitions, also those that only a copy is left of.
+    fn all_definitions(&self) -> impl Iterator<Item = (Bytes, Bytes)> {
+        self.definitions.iter().filter_map(|(key, value)| match definitions::original(key, value) {
+            Some(original) => Some(original).filter(|(key, _)| !self.definitions.contains_key(key)),
+            None => Some((key.clone(), value.clone())),
+        })
+    }
+
+    /// True if the journal has nothing but what a server begins with.
+    pub fn has_only_defaults(&self) -> bool {
+        self.messages.is_empty()
+            && self.all_definitions().all(|(key, value)| definitions::is_default(&key, &value))
+    }
+
+    /// The durable queues.
+    pub fn queues(&self) -> impl Iterator<Item = Queue> {
+        self.all_definitions().filter_map(|(key, value)| Queue::read(&key, value))
+    }
+
+    /// The virtual hosts and names of the shovels that begin to read a stream at a numbered offset.
+    pub fn shovels_with_offsets(&self) -> impl Iterator<Item = (String, String)> {
+        self.all_definitions().filter_map(|(key, value)| definitions::shovel_with_offset(&key, &value))
+    }
+
+    /// The number of a queue's messages whose ids are above `after`.
+    pub fn count(&self, queue: u64, after: u64) -> usize {
+        let entries = self.messages.range((queue, after.saturating_add(1))..=(queue, u64::MAX));
+        entries.filter(|((_, id), _)| self.messages.contains_key(&(PIECE, *id))).count()
+    }
+
+    /// The positions of the queues with `x-kafka-topic`. One of version 1 has the nil id.
+    pub fn positions(&self) -> impl Iterator<Item = QueuePosition> {
+        self.definitions.iter().filter_map(|(key, value)| QueuePosition::stored(key, value))
+    }
+
+    /// How this journal differs from its source.
+    pub fn difference(&self, source: &Self) -> Difference {
+        let is_missing = |(key, value): &(&Bytes, &Bytes)| match self.definitions.get(*key) {
+            Some(own) => own != *value && QueuePosition::stored(key, value).is_none(),
+            None => true,
+        };
+        let missing = source.definitions.iter().filter(is_missing).count()
+            + source.messages.iter().filter(|(key, sum)| self.messages.get(key) != Some(sum)).count();
+        let definitions = self.definitions.keys().filter(|key| !source.definitions.contains_key(*key));
+        let messages = self.messages.keys().filter(|key| !source.messages.contains_key(key));
+        let extra = definitions.map(|key| key.to_vec()).chain(messages.map(record_key)).collect();
+        Difference { missing, extra }
+    }
+}
+
+fn message_key(key: &[u8]) -> Option<(u64, u64)> {
+    let (kind, mut rest) = key.split_first()?;
+    match (*kind, rest.len()) {
+        (ENTRY, 16) => Some((rest.get_u64(), rest.get_u64())).filter(|(queue, _)| *queue < PIECE),
+        (CONTENT, 12) => {
+            let id = rest.get_u64();
+            Some((PIECE + u64::from(rest.get_u32()), id))
+        }
+        _ => None,
+    }
+}
+
+fn record_key((owner, id): &(u64, u64)) -> Vec<u8> {
+    match owner.checked_sub(PIECE) {
+        Some(piece) => [&[CONTENT][..], &id.to_be_bytes(), &(piece as u32).to_be_bytes()].concat(),
+        None => [&[ENTRY][..], &owner.to_be_bytes(), &id.to_be_bytes()].concat(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+
+    use super::*;
+
+    fn index(records: &[(&[u8], Option<&[u8]>)]) -> Index {
+        let mut builder = BatchBuilder::new(BatchOptions::default());
+        records.iter().for_each(|(key, value)| builder.push(0, Some(key), *value, &[]));
+        let mut index = Index::new(0);
+        index.add(&builder.build(), i64::MAX).unwrap();
+        assert_eq!((index.next, index.gaps), (records.len() as i64, 0));
+        index
+    }
+
+    #[test]
+    fn a_copy_differs_in_its_latest_values() {
+        let [entry, content, piece] = [(7, 9), (PIECE, 9), (PIECE + 1, 9)].map(|key| record_key(&key));
+        let position = b"\x08\0\0\0\0\0\0\0\x07\0\0\0\0";
+        let source = index(&[(&entry, Some(b"a")), (&content, Some(b"b")), (position, Some(&[1; 9]))]);
+        assert_eq!([0, 8, 9].map(|after| source.count(7, after)), [1, 1, 0]);
+        let copy = index(&[
+            (&entry, Some(b"a")),
+            (&content, Some(b"other")),
+            (&piece, Some(b"c")),
+            (position, Some(&[2; 25])),
+            (b"\x02\x01u", Some(b"user")),
+            (b"\x02\x01v", Some(b"user")),
+            (b"\x02\x01v", None),
+            (b"foreign", Some(b"text")),
+        ]);
+        let extra = vec![b"\x02\x01u".to_vec(), piece];
+        assert_eq!(copy.difference(&source), Difference { missing: 1, extra });
+    }
+
+    #[test]
+    fn a_marker_is_void_behind_records_that_its_migration_has_not_seen() {
+        let (key, value) = (Marker::key("a"), Marker::value(1));
+        let (marker, end) = ((&key[..], Some(&value[..])), (&key[..], None));
+        let (format, fence) = ((&[9][..], Some(&[3][..])), (FENCE_KEY, Some(&Marker::FENCE[..])));
+        assert!(index(&[format, fence, marker, format, marker]).markers["a"]);
+        assert!(!index(&[format, format, marker]).markers["a"]);
+        let ended = index(&[marker, format, end]);
+        assert!(ended.markers.is_empty() && ended.is_unused && !ended.is_newer);
+        assert!(!index(&[marker, format, end, fence]).is_unused);
+        assert!(index(&[(&key, Some(&[2; 9]))]).is_newer && index(&[(&[9], Some(&[4]))]).is_newer);
+    }
+
+    #[test]
+    fn no_definition_is_too_short_to_be_looked_at() {
+        let value = b"\x01\0\0\0\0\0\0\0\x07\0\0\0\0\x14\x0dx-kafka-topicS\0\0\0\x01t";
+        for kind in 1..=10 {
+            for length in 0..=value.len() {
+                let index =
+                    index(&[(&[kind, 1, b'/', 1, b'q', 0], Some(&value[..length])), (&[kind], Some(&[]))]);
+                let topics = Vec::from_iter(index.queues().filter_map(|queue| queue.topic));
+                assert_eq!(topics == ["t"], kind == 6 && length == value.len());
+                assert_eq!(index.positions().count() + index.shovels_with_offsets().count(), 0);
+                assert!(!index.has_only_defaults());
+            }
+        }
+    }
+}

@@ -1,0 +1,14 @@
+//! The topic `__queues`, for those who create or move it. `queues/store/record.rs` defines its records; that crate is in
+//! another wasm file.
+
+mod definitions;
+mod index;
+mod marker;
+mod negotiation;
+mod topic;
+
+pub use definitions::{Queue, QueueKind};
+pub use index::{Difference, Index};
+pub use marker::{FENCE_KEY, Marker};
+pub use negotiation::{Attempt, Configs, Negotiation, Setting};
+pub use topic::{TOPIC, check_topic, topic_configs, topic_settings};

@@ -1,0 +1,248 @@
+//! Finds the configs and the replication factor with which a cluster creates a topic. Managed clusters have policies, and
+//! each words its refusals differently, so the search uses only whether a request is accepted.
+//!
+//! 1. `Wanted`: create the topic as it is wanted. Most clusters accept that.
+//! 2. `Base`: validate the essential configs and the replication, in all their variants, until one is accepted.
+//! 3. `Tuning`: add the other settings one at a time, and keep the first choice of each that is accepted.
+//! 4. `Agreed`: create the topic with what was accepted.
+
+const REPLICAS_MAX: usize = 3;
+/// The replication factor that asks for the cluster's default.
+const DEFAULT_REPLICAS: i16 = -1;
+
+/// Names and values.
+pub type Configs = Vec<(&'static str, String)>;
+/// The configs that would do for one purpose, best first.
+pub type Setting = Vec<Configs>;
+
+/// A CreateTopics request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Attempt {
+    /// -1 for the cluster's default.
+    pub replication_factor: i16,
+    /// The topic's own configs.
+    pub configs: Configs,
+    /// False if this attempt creates the topic.
+    pub validate_only: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Step {
+    Wanted,
+    Base(usize),
+    Tuning { setting: usize, choice: usize },
+    Agreed,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub struct Negotiation {
+    /// Replication factors with essential configs, best first.
+    bases: Vec<(i16, Configs)>,
+    tuning: Vec<Setting>,
+    step: Step,
+    accepted: (i16, Configs),
+    /// The broker's reasons in this step.
+    reasons: Vec<String>,
+    refusals: Vec<String>,
+}
+
+impl Negotiation {
+    /// For a topic with a replica on each of up to three brokers, of which a majority must be in sync. It needs a choice of
+    /// the first setting, and can do without the others.
+    pub fn new(brokers: usize, mut settings: Vec<Setting>) -> Self {
+        let replicas = brokers.clamp(1, REPLICAS_MAX);
+        let in_sync = ("min.insync.replicas", replicas.div_ceil(2).to_string());
+        let tuning = settings.split_off(settings.len().min(1));
+        let essential = settings.pop().unwrap_or_else(|| vec![Configs::new()]);
+        let mut bases = Vec::new();
+        for configs in &essential {
+            bases.push((replicas as i16, [configs, &[in_sync.clone()][..]].concat()));
+            bases.push((replicas as i16, configs.clone()));
+        }
+        bases.extend(essential.into_iter().map(|configs| (DEFAULT_REPLICAS, configs)));
+        let (accepted, reasons, refusals) = Default::default();
+        Self { bases, tuning, step: Step::Wanted, accepted, reasons, refusals }
+    }
+
+    /// The request to send next.
+    pub fn attempt(&self) -> Attempt {
+        let (replication_factor, mut configs) = match self.step {
+            Step::Wanted => self.bases[0].clone(),
+            Step::Base(at) => self.bases[at].clone(),
+            Step::Tuning { .. } | Step::Agreed => self.accepted.clone(),
+        };
+        match self.step {
+            Step::Wanted => configs.extend(self.tuning.iter().flat_map(|setting| setting[0].clone())),
+            Step::Tuning { setting, choice } => configs.extend(self.tuning[setting][choice].clone()),
+            Step::Base(_) | Step::Agreed => {}
+        }
+        let validate_only = matches!(self.step, Step::Base(_) | Step::Tuning { .. });
+        Attempt { replication_factor, configs, validate_only }
+    }
+
+    /// The cluster has accepted the attempt. True if that was the last one.
+    pub fn accepted(&mut self) -> bool {
+        let Attempt { replication_factor, configs, .. } = self.attempt();
+        self.accepted = (replication_factor, configs);
+        match self.step {
+            Step::Wanted | Step::Agreed => return true,
+            Step::Base(at) => {
+                let [wanted, got] = [0, at].map(|at| described(&self.bases[at]));
+                self.end_step(0, &wanted, &format!("has {got}"));
+            }
+            Step::Tuning { setting, choice } => {
+                let [wanted, got] = [0, choice].map(|at| listed(&self.tuning[setting][at]));
+                self.end_step(setting + 1, &wanted, &format!("has {got}"));
+            }
+        }
+        false
+    }
+
+    /// The cluster has refused the attempt for this reason. The error says why the topic can't be created.
+    pub fn refused(&mut self, reason: &str) -> Result<(), String> {
+        if !matches!(self.step, Step::Wanted) && !self.reasons.iter().any(|known| known == reason) {
+            self.reasons.push(reason.to_owned());
+        }
+        match self.step {
+            Step::Wanted => self.step = Step::Base(0),
+            Step::Base(at) if at + 1 < self.bases.len() => self.step = Step::Base(at + 1),
+            Step::Base(_) | Step::Agreed => return Err(self.reasons.join("; ")),
+            Step::Tuning { setting, choice } if choice + 1 < self.tuning[setting].len() => {
+                self.step = Step::Tuning { setting, choice: choice + 1 };
+            }
+            Step::Tuning { setting, .. } => {
+                self.end_step(setting + 1, &listed(&self.tuning[setting][0]), "has the cluster's default");
+            }
+        }
+        Ok(())
+    }
+
+    /// A warning for each setting that was refused.
+    pub fn warnings(&self, topic: &str) -> Vec<String> {
+        self.refusals.iter().map(|refusal| format!("the topic {topic} {refusal}")).collect()
+    }
+
+    fn end_step(&mut self, next: usize, wanted: &str, outcome: &str) {
+        if !self.reasons.is_empty() {
+            let reasons = std::mem::take(&mut self.reasons).join("; ");
+            self.refusals
+                .push(format!("{outcome} instead of {wanted}, which the cluster refuses: {reasons}"));
+        }
+        let is_left = next < self.tuning.len();
+        self.step = if is_left { Step::Tuning { setting: next, choice: 0 } } else { Step::Agreed };
+    }
+}
+
+fn listed(configs: &Configs) -> String {
+    Vec::from_iter(configs.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
+}
+
+fn described((replicas, configs): &(i16, Configs)) -> String {
+    match *replicas {
+        DEFAULT_REPLICAS => format!("{} and the default replication factor", listed(configs)),
+        _ => format!("{} and replication factor {replicas}", listed(configs)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::topic::{check_topic, topic_configs, topic_settings};
+    use super::*;
+
+    type Policy = fn(i16, &dyn Fn(&str) -> Option<String>) -> Option<&'static str>;
+
+    /// What a cluster with three brokers creates, with the warnings and the number of requests.
+    fn create(policy: Policy) -> Result<(Attempt, String, usize), String> {
+        let mut negotiation = Negotiation::new(3, topic_settings());
+        for requests in 1..100 {
+            let attempt = negotiation.attempt();
+            let config = |name: &str| Some(attempt.configs.iter().find(|it| it.0 == name)?.1.clone());
+            match policy(attempt.replication_factor, &config) {
+                Some(reason) => negotiation.refused(reason)?,
+                None if negotiation.accepted() => {
+                    assert!(!attempt.validate_only);
+                    assert_eq!(check_topic(1, config), Ok(Vec::new()));
+                    return Ok((attempt, negotiation.warnings("t").join("\n"), requests));
+                }
+                None => assert!(attempt.validate_only),
+            }
+        }
+        panic!("the negotiation does not end");
+    }
+
+    #[test]
+    fn a_cluster_without_a_policy_gets_one_request() {
+        let (mut attempt, warnings, requests) = create(|_, _| None).unwrap();
+        assert_eq!((attempt.replication_factor, warnings.as_str(), requests), (3, "", 1));
+        attempt.configs.retain(|config| *config != ("min.insync.replicas", "2".to_owned()));
+        assert_eq!(attempt.configs, topic_configs());
+    }
+
+    #[test]
+    fn a_topic_does_without_what_a_policy_refuses() {
+        fn number(value: Option<String>) -> Option<u64> {
+            value?.parse().ok()
+        }
+        let cases: [(Policy, &str, &str); 8] = [
+            (
+                |_, config| number(config("segment.bytes")).filter(|it| *it < 50 << 20).map(|_| "small"),
+                "segment.bytes=52428800",
+                "has segment.bytes=52428800 instead of segment.bytes=1048576, which the cluster refuses: small",
+            ),
+            (
+                |_, config| number(config("max.message.bytes")).filter(|it| *it > 3 << 20).map(|_| "large"),
+                "max.message.bytes=2097164",
+                "refuses: large",
+            ),
+            (
+                |_, config| config("compression.type").or(config("min.cleanable.dirty.ratio")).map(|_| "no"),
+                "delete.retention.ms=120000 unclean",
+                "has the cluster's default instead of compression.type=producer",
+            ),
+            (
+                |_, config| config("cleanup.policy").filter(|it| it.contains(',')).map(|_| "one policy"),
+                "cleanup.policy=compact min.insync.replicas=2",
+                "refuses: one policy",
+            ),
+            (
+                |_, config| config("retention.ms").map(|_| "limited"),
+                "cleanup.policy=compact min.insync.replicas=2",
+                "refuses: limited",
+            ),
+            (
+                |_, config| config("cleanup.policy").filter(|it| it != "delete").map(|_| "no compaction"),
+                "cleanup.policy=delete retention.ms=-1 retention.bytes=-1",
+                "refuses: no compaction",
+            ),
+            (
+                |_, config| {
+                    let lacks = config("min.insync.replicas").is_none();
+                    (lacks || config("compression.type").is_some()).then_some("rules")
+                },
+                "min.insync.replicas=2",
+                "instead of compression.type=producer",
+            ),
+            (
+                |replicas, _| (replicas != -1).then_some("five"),
+                "retention.bytes=-1 segment",
+                "the default replication factor",
+            ),
+        ];
+        for (policy, configs, warning) in cases {
+            let (attempt, warnings, _) = create(policy).unwrap();
+            assert!(listed(&attempt.configs).contains(configs), "{attempt:?}");
+            assert!(warnings.contains(warning), "{warnings}");
+        }
+    }
+
+    #[test]
+    fn a_topic_that_would_lose_records_is_not_created() {
+        let policy: Policy = |_, config| match config("cleanup.policy") {
+            Some(policy) if policy.contains("compact") => Some("no compaction"),
+            _ => config("retention.ms").map(|_| "at most 7 days"),
+        };
+        assert_eq!(create(policy), Err("no compaction; at most 7 days".to_owned()));
+    }
+}
