@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { mirror } from '../../../dist/sdk/node.js'
 import { open } from '../../support/node.mjs'
+import { withPolicy } from '../migrate/clusters.mjs'
 import { configsOf, entriesOf, warningsOf } from '../options/tools.mjs'
 
 const UNUSUAL = {
@@ -83,5 +84,19 @@ test('the configs of a copy', async (t) => {
     assert.deepEqual(await copy(), { records: 1 })
     assert.match(warnings.join(), /refuses segment.bytes=9000/)
     assert.equal((await configs(plain, topic))['retention.ms'], '3600000')
+  })
+
+  await t.test('need no permission to create a topic that exists', async (t) => {
+    await Promise.all([fill(unusual, 'given'), fill(unusual, 'denied')])
+    await plain
+      .kafka()
+      .admin()
+      .createTopics({ topics: [{ topic: 'given' }] })
+    warningsOf(t)
+    withPolicy(t, plain.kafka().admin(), () => 'Authorization failed.', 'TOPIC_AUTHORIZATION_FAILED')
+    assert.deepEqual(await mirror({ from: unusual, to: plain, topics: ['given'] }), { records: 1 })
+    await assert.rejects(mirror({ from: unusual, to: plain, topics: ['denied'] }), {
+      type: 'TOPIC_AUTHORIZATION_FAILED',
+    })
   })
 })

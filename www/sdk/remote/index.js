@@ -2,3 +2,5 @@
 export { RecordCopier } from './copier/index.js'
 export { mirror } from './mirror.js'
 export { connectKafka } from './remote-kafka.js'
+export { ESSENTIAL, effectiveConfigs } from './mirrored-configs.js'
+export { REFUSALS, acceptedForm, entriesOf, refusalOf, topicSpecOf } from './topic-policy.js'

@@ -1,9 +1,10 @@
-// Creates the copy of a topic with the configs that are in effect in the source, so that neither cluster's defaults decide
-// what happens to the records.
+// The copy of a topic gets the configs that are in effect in the source, so that neither cluster's defaults decide what
+// happens to the records.
 import { ConfigResourceTypes, ConfigSource, KafkaJSNonRetriableError } from '../base/index.js'
+import { REFUSALS, acceptedForm, topicSpecOf } from './topic-policy.js'
 
 /** With another value of these, the copy would lose records or timestamps that the source keeps. */
-const ESSENTIAL = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'message.timestamp.type']
+export const ESSENTIAL = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'message.timestamp.type']
 /** Copied even if nobody has set them. The others are tuning, whose names differ between Kafka's releases. */
 const ALWAYS_COPIED = [
   ...ESSENTIAL,
@@ -14,6 +15,7 @@ const ALWAYS_COPIED = [
   'max.compaction.lag.ms',
   'max.message.bytes',
   'message.timestamp.after.max.ms',
+  'message.timestamp.before.max.ms',
   'min.cleanable.dirty.ratio',
   'min.compaction.lag.ms',
   'segment.bytes',
@@ -26,80 +28,71 @@ const NEVER_COPIED = [
   'leader.replication.throttled.replicas',
   'follower.replication.throttled.replicas',
 ]
-/** The copy must accept old records, and keep their timestamps. */
-const FIXED = { 'message.timestamp.type': 'CreateTime', 'message.timestamp.before.max.ms': '9223372036854775807' }
-/** The errors for a config that a cluster does not know or allow. */
-const REFUSALS = ['INVALID_CONFIG', 'POLICY_VIOLATION']
+/** With these a topic accepts old records, and keeps their timestamps. */
+const FOR_OLD_RECORDS = {
+  'message.timestamp.type': 'CreateTime',
+  'message.timestamp.before.max.ms': '9223372036854775807',
+}
 
 /**
  * @typedef {import('../kafka/admin/admin.js').Admin} Admin
- * @typedef {{ name: string, value: string }} Config
+ * @typedef {import('./topic-policy.js').Configs} Configs
  * @typedef {{ source: Admin, target: Admin, topic: string, numPartitions: number,
  *   log: import('../kafka/common/logger.js').Logger }} Copy
  */
 
+/**
+ * The configs that are in effect for a topic: `all` of them, and those that a copy gets.
+ * @param {Admin} admin @param {string} name @returns {Promise<{ all: Configs, copied: Configs }>}
+ */
+export async function effectiveConfigs(admin, name) {
+  const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
+  /** @type {{ all: Configs, copied: Configs }} */ const found = { all: {}, copied: {} }
+  for (const { configName, configValue, configSource } of resources[0].configEntries) {
+    if (configValue === null) continue
+    found.all[configName] = configValue
+    const isWanted = ALWAYS_COPIED.includes(configName) || configSource !== ConfigSource.DEFAULT_CONFIG
+    if (isWanted && !NEVER_COPIED.includes(configName)) found.copied[configName] = configValue
+  }
+  return found
+}
+
 /** Resolves with false if the target has the topic. Its configs then stay as they are. @param {Copy} copy */
 export async function createCopy(copy) {
-  const wanted = await wantedConfigs(copy)
-  const isNew = await create(copy, wanted).catch(async (error) => {
-    if (!REFUSALS.includes(error.type)) throw error
-    return create(copy, await allowedConfigs(copy, wanted))
+  const { source, target, topic, numPartitions } = copy
+  const configs = { ...(await effectiveConfigs(source, topic)).copied, ...FOR_OLD_RECORDS }
+  const wanted = { topic, numPartitions, replicationFactor: -1, configs }
+  // Creating comes first, because a broker may still list a topic that the controller has deleted.
+  const isNew = await target.createTopics({ topics: [topicSpecOf(wanted)] }).catch(async (error) => {
+    if (REFUSALS.includes(error.type)) return createAccepted(copy, wanted)
+    // Using a topic needs no permission to create it.
+    if (!error.retriable && (await target.describeTopics({ topics: [topic] }).catch(() => false))) return false
+    throw error
   })
-  if (!isNew) await warnOfDifferences(copy, wanted)
+  if (!isNew) await warnOfDifferences(copy, configs)
   return isNew
 }
 
-/** @param {Copy} copy @param {Config[]} configEntries */
-const create = ({ target, topic, numPartitions }, configEntries, validateOnly = false) =>
-  target.createTopics({ topics: [{ topic, numPartitions, configEntries }], validateOnly })
-
-/** @param {Admin} admin @param {string} name of a topic */
-async function configsOf(admin, name) {
-  const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
-  return resources[0].configEntries
-}
-
-/** @param {Copy} copy @returns {Promise<Config[]>} */
-async function wantedConfigs({ source, topic }) {
-  const copied = (await configsOf(source, topic)).flatMap(({ configName: name, configValue: value, configSource }) => {
-    const isWanted = ALWAYS_COPIED.includes(name) || configSource !== ConfigSource.DEFAULT_CONFIG
-    return isWanted && value !== null && !NEVER_COPIED.includes(name) ? [[name, value]] : []
-  })
-  return Object.entries({ ...Object.fromEntries(copied), ...FIXED }).map(([name, value]) => ({
-    name,
-    value: String(value),
-  }))
-}
-
-/** Finds the configs that the target refuses with dry runs, and leaves them out. @param {Copy} copy @param {Config[]} wanted */
-async function allowedConfigs(copy, wanted) {
-  const { topic, log } = copy
-  // The target may refuse the topic itself.
-  await create(copy, [], true)
-  /** @type {Config[]} */ const allowed = []
-  for (const config of wanted) {
-    try {
-      await create(copy, [...allowed, config], true)
-      allowed.push(config)
-    } catch (error) {
-      if (!REFUSALS.includes(error.type)) throw error
-      const refusal = `The target refuses ${config.name}=${config.value} for topic '${topic}' (${error.message})`
-      if (ESSENTIAL.includes(config.name))
-        throw new KafkaJSNonRetriableError(`${refusal}. To use another value, create the topic there`, { cause: error })
-      log.warn(`${refusal}, so the copy goes without that config`)
-    }
+/** @param {Copy} copy @param {import('./topic-policy.js').Spec} wanted */
+async function createAccepted({ target, topic, log }, wanted) {
+  const { spec, refused } = await acceptedForm(target, wanted)
+  for (const { name, value, reason } of refused) {
+    const refusal = `The target refuses ${name}=${value} for topic '${topic}' (${reason})`
+    if (ESSENTIAL.includes(name))
+      throw new KafkaJSNonRetriableError(`${refusal}. To use another value, create the topic there`)
+    log.warn(
+      `${refusal}, so the copy ${name in spec.configs ? `gets ${spec.configs[name]}` : 'goes without that config'}`,
+    )
   }
-  return allowed
+  return target.createTopics({ topics: [topicSpecOf(spec)] })
 }
 
-/** @param {Copy} copy @param {Config[]} wanted */
+/** @param {Copy} copy @param {Configs} wanted */
 async function warnOfDifferences({ target, topic, log }, wanted) {
-  const differences = (await configsOf(target, topic)).flatMap(({ configName, configValue }) => {
-    const value = wanted.find(({ name }) => name === configName)?.value ?? configValue
-    return ESSENTIAL.includes(configName) && value !== configValue
-      ? [`${configName}=${configValue} instead of ${value}`]
-      : []
-  })
+  const { all } = await effectiveConfigs(target, topic)
+  const differences = ESSENTIAL.filter((name) => name in all && name in wanted && all[name] !== wanted[name]).map(
+    (name) => `${name}=${all[name]} instead of ${wanted[name]}`,
+  )
   if (differences.length > 0)
     log.warn(`Topic '${topic}' exists on the target, and keeps its configs: ${differences.join(', ')}`)
 }

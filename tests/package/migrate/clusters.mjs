@@ -1,0 +1,66 @@
+// Fills and reads the clusters between which the tests migrate.
+import { KafkaJSNonRetriableError } from '../../../dist/sdk/node.js'
+import { open } from '../../support/node.mjs'
+import { entriesOf } from '../options/tools.mjs'
+
+/** A cluster, and short ways to use it. @param {import('node:test').TestContext} t @param {object} [options] */
+export async function side(t, options = {}) {
+  const cluster = await open(t, { brokers: 1, config: {}, ...options })
+  const kafka = cluster.kafka()
+  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  return {
+    cluster,
+    kafka,
+    admin,
+    create: (topic, configs = {}, numPartitions = 1) =>
+      admin.createTopics({ topics: [{ topic, numPartitions, configEntries: entriesOf(configs) }] }),
+    /** A text is both key and value. */
+    send: (topic, ...messages) =>
+      producer.send({
+        topic,
+        messages: messages.map((one) => ({
+          partition: 0,
+          ...(typeof one === 'string' ? { key: one, value: one } : one),
+        })),
+      }),
+    commit: (groupId, topic, offset, metadata) =>
+      admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset: String(offset), metadata }] }),
+    committed: async (groupId, topic) => (await admin.fetchOffsets({ groupId, topics: [topic] }))[0].partitions[0],
+    alter: (name, configs, type = 2) =>
+      admin.alterConfigs({ resources: [{ type, name, configEntries: entriesOf(configs) }] }),
+    /** The first records of partition 0 from an offset on. */
+    async read(topic, count, offset = 0) {
+      const messages = []
+      for await (const { message } of kafka.consumer({ topic, from: [{ partition: 0, offset }] }))
+        if (messages.push(message) === count) break
+      return messages
+    },
+  }
+}
+
+/** @param {{ value: unknown }[]} messages */
+export const valuesOf = (messages) => messages.map(({ value }) => String(value))
+
+/**
+ * tabmq has no topic policies, so this stands in for one: `judge` returns the reason to refuse a new topic.
+ * @param {import('node:test').TestContext} t @param {import('../../../dist/sdk/node.js').Admin} admin
+ * @param {(spec: { topic: string, replicationFactor: number, configs: Record<string, string> }) => unknown} judge
+ */
+export function withPolicy(t, admin, judge, type = 'POLICY_VIOLATION') {
+  const admins = Object.getPrototypeOf(admin)
+  const { createTopics } = admins
+  t.mock.method(
+    admins,
+    'createTopics',
+    /** @this {object} */ async function (given) {
+      for (const { configEntries = [], ...spec } of given.topics) {
+        const reason = judge({
+          ...spec,
+          configs: Object.fromEntries(configEntries.map(({ name, value }) => [name, value])),
+        })
+        if (reason) throw Object.assign(new KafkaJSNonRetriableError(String(reason)), { type })
+      }
+      return createTopics.call(this, given)
+    },
+  )
+}
