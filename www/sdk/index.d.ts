@@ -746,7 +746,7 @@ export interface MigrateOptions {
   groups?: string[]
   /** Whether the queues move. Default true, unless `topics` names some topics and there is no RabbitMQ target. */
   queues?: boolean
-  /** Of new topics. Default: the target's own default, but at least 3, or the number of its brokers if that is less. */
+  /** Of new topics. Default: 3, or the number of the target's brokers if that is less, or what its policy demands. */
   replicationFactor?: number
   /** Only makes the plan, and writes nothing. Conflicts and missing permissions are then reported, not thrown. */
   dryRun?: boolean
@@ -754,8 +754,10 @@ export interface MigrateOptions {
   allowLoss?: boolean
   /** The certificate of a private CA, in PEM format, for a RabbitMQ target. For Kafka, pass it to `connectKafka`. */
   ca?: string
-  /** The address of RabbitMQ's management API, such as `http://rabbit.example.com:15672`. */
+  /** The address of RabbitMQ's management API, such as `http://rabbit.example.com:15672`, or `none`. */
   managementUrl?: string
+  /** That of a running source, with its login. With it, transient messages and non-durable queues move to RabbitMQ, too. */
+  sourceManagementUrl?: string
   /** Called before the first write, which waits for a promise that it returns. If it throws, nothing is written. */
   onPlan?: (plan: MigrationPlan) => unknown
   /** `done` and `of` count offsets for `topics`, groups for `groups`, and messages or journal records for `queues`. */
@@ -766,6 +768,8 @@ export interface MigrateOptions {
     done: number
     of: number
   }) => void
+  /** Called with each warning that arises after the plan. The report lists them, too. */
+  onWarning?: (text: string) => void
   /** Ends the migration; `migrate` then rejects with the signal's reason. Call it again to resume. */
   signal?: AbortSignal
 }

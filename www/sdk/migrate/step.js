@@ -25,6 +25,7 @@
  * The topics of the Kafka target, as later steps need them.
  * @typedef {Object} MovedTopics
  * @property {Set<string>} names the topics that this migration moves
+ * @property {string} progressId begins the names of the groups that hold the progress
  * @property {number} replicationFactor for a new topic on the target
  * @property {(topic: string, partition: number, offsets: number[]) => Promise<number[]>} translate the target's offsets
  *   of the same records. Only for `run` and `verify`.
@@ -37,7 +38,7 @@
  * @property {Source} source
  * @property {Target} target
  * @property {MovedTopics} topics without a Kafka target, it has no names
- * @property {{ allowLoss: boolean, dryRun: boolean, ca?: string | undefined, managementUrl?: string | undefined }} options
+ * @property {import('./options.js').Options} options
  * @property {AbortSignal} signal also ends `run` and `verify`
  * @property {import('../kafka/common/logger.js').Logger} log the report gets its warnings
  */
@@ -54,9 +55,11 @@
  * @property {MissingPermission[]} missingPermissions
  * @property {Omission[]} leftOut
  * @property {string[]} warnings
+ * @property {() => Promise<void>} [begin] called before any step runs
  * @property {(watching: Watching) => Promise<Partial<import('../index.js').MigrationCounts> | void>} run resolves with
  *   what this run has written
  * @property {(watching: Watching) => Promise<void>} verify rejects with the difference that it has found
+ * @property {() => Promise<void>} [finish] called when all steps are verified
  * @property {() => Promise<void>} [close] always called, also after a dry run or a failure
  */
 

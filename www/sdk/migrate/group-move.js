@@ -1,0 +1,284 @@
+// Moves one group's offsets and configs.
+//
+// A later run must tell the offsets that a migration has set, which it may replace, from those that applications have
+// committed. So each offset is also committed to a progress group, whose metadata is JSON:
+//
+//   version   1
+//   from      the source's offset, of which the committed one is the translation
+//   replaces  the group's earlier offset, or -1. Present only until the group is known to have the new one
+import { ConfigResourceTypes, KafkaJSNonRetriableError, NewerStateError, fieldsOf } from '../base/index.js'
+import { askUntil, ownConfigs } from '../kafka/index.js'
+import { entriesOf } from '../remote/index.js'
+import { noFindings } from './findings.js'
+import { accessTo } from './permissions.js'
+import { differing, listed, picked } from './topic-configs.js'
+
+const VERSION = 1
+const { GROUP } = ConfigResourceTypes
+const PAUSE_MS = 20
+
+/**
+ * @typedef {'group' | 'share group'} Kind
+ * @typedef {import('./admins.js').Admin} Admin
+ * @typedef {import('./topic-move.js').Admins} Admins
+ * @typedef {{ topic: string, partition: number, offset: number, metadata: string | null }} Commit
+ * @typedef {Object} Position of the group in one partition
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} from the source's offset
+ * @property {string | null} metadata
+ * @property {number} to its translation
+ * @property {number} replaces the group's offset on the target, or -1
+ * @property {boolean} isCurrent an earlier run has set it
+ */
+
+/** @param {{ topic: string, partition: number }} place */
+const keyOf = ({ topic, partition }) => `${topic}-${partition}`
+
+export class GroupMove {
+  #shared
+  #kind
+  #progressGroup
+  #hasBegun = false
+  /** Those that the target lacks. @type {import('./topic-configs.js').Configs} */ #configs = {}
+  /** @type {Position[]} */ positions = []
+
+  /**
+   * @param {{ isLive: boolean, topics: import('./step.js').MovedTopics, onTarget: Map<string, Kind>,
+   *   log: import('../kafka/common/logger.js').Logger }} shared
+   * @param {string} name @param {Kind | undefined} kind undefined if the group has only configs
+   */
+  constructor(shared, name, kind) {
+    this.#shared = shared
+    this.name = name
+    this.#kind = kind
+    this.#progressGroup = `${shared.topics.progressId}.${name}`
+  }
+
+  get #toSet() {
+    return this.positions.filter(({ isCurrent }) => !isCurrent)
+  }
+
+  /** Only reads. @param {Admins} admins @param {boolean} takesAny true if the group moves even without offsets */
+  async plan({ source, target }, takesAny) {
+    const { isLive, onTarget } = this.#shared
+    const found = noFindings()
+    const subject = { kind: this.#kind ?? 'group', name: this.name }
+    const commits = await this.#sourceCommits(source)
+    this.positions = commits.map(({ offset, ...rest }) => ({
+      ...rest,
+      from: offset,
+      to: -1,
+      replaces: -1,
+      isCurrent: false,
+    }))
+    const configs =
+      commits.length > 0 || takesAny ? await ownConfigs(source, GROUP, this.name).catch(unlessLacking({})) : {}
+    const hasConfigs = Object.keys(configs).length > 0
+    if (commits.length === 0 && !hasConfigs) return found
+    if (isLive && commits.length > 0 && (await hasMembers(source, this.name)))
+      found.warnings.push(
+        `Group '${this.name}' has members in the source. Stop them, and migrate again to move their last offsets`,
+      )
+
+    const access = await accessTo(target, 'kafka', 'group', this.name)
+    if (commits.length > 0) {
+      const progress = await accessTo(target, 'kafka', 'group', this.#progressGroup)
+      found.missingPermissions.push(...access.missing(['Read']), ...progress.missing(['Read']))
+      if (this.#kind === 'share group' && !onTarget.has(this.name) && access.allows('Describe')) {
+        const reason = await whyNoShareGroups(target, this.name)
+        if (reason) {
+          found.leftOut.push({ ...subject, text: `the target has no share groups (${reason})`, losesMessages: false })
+          return found
+        }
+      }
+      const conflict = found.missingPermissions.length === 0 && (await this.#compare(target, onTarget))
+      if (conflict) found.conflicts.push({ ...subject, text: conflict })
+    }
+    if (hasConfigs) {
+      const missing = access.missing(['DescribeConfigs', 'AlterConfigs'])
+      found.missingPermissions.push(...missing)
+      const omissions = missing.length === 0 ? await this.#planConfigs(target, configs) : []
+      found.leftOut.push(...omissions.map((text) => ({ ...subject, text, losesMessages: false })))
+    }
+    const counts = { offsets: this.#toSet.length, ...(hasConfigs && { configs: Object.keys(this.#configs).length }) }
+    const isIdle = found.missingPermissions.length === 0 && Object.values(counts).every((count) => count === 0)
+    const action = isIdle ? 'none' : this.#hasBegun ? 'resume' : onTarget.has(this.name) ? 'reuse' : 'create'
+    found.items.push({ ...subject, action, counts })
+    return found
+  }
+
+  /** Resolves with true if it has set offsets. @param {Admins} admins */
+  async run({ target }) {
+    const groupId = this.name
+    if (Object.keys(this.#configs).length > 0) await this.#alter(target, this.#configs)
+    if (this.positions.length === 0) return false
+    // Applications may have started on the target while the records were copied.
+    const conflict = this.#toSet.length > 0 && (await this.#compare(target))
+    if (conflict) throw new KafkaJSNonRetriableError(`Group '${groupId}': ${conflict}`)
+    const toSet = this.#toSet
+    await this.#record(target, toSet, true)
+    for (const [topic, partitions] of byTopic(toSet, ({ metadata }) => metadata))
+      await (this.#kind === 'share group'
+        ? target.setShareOffsets({ groupId, topic, partitions })
+        : target.setOffsets({ groupId, topic, partitions }))
+    // All of them, because the target forgets offsets that are not committed again.
+    await this.#record(target, this.positions, false)
+    return toSet.length > 0
+  }
+
+  /** @param {Admins} admins */
+  async verify({ source, target }) {
+    const { isLive, log } = this.#shared
+    const toSet = this.#toSet
+    const commits = toSet.length > 0 ? await commitsOf(target, this.name, this.#kind) : new Map()
+    const wrong = toSet.find((position) => {
+      const commit = commits.get(keyOf(position))
+      return commit?.offset !== position.to || commit.metadata !== position.metadata
+    })
+    // A consumer that has joined since then commits its own offsets.
+    if (wrong && !(await hasMembers(target, this.name)))
+      throw new KafkaJSNonRetriableError(
+        `Group '${this.name}' lacks offset ${wrong.to} in ${keyOf(wrong)} on the target`,
+      )
+    const names = Object.keys(this.#configs)
+    const areSet = async () => {
+      const own = await ownConfigs(target, GROUP, this.name)
+      return names.every((name) => name in own) && differing(own, this.#configs).length === 0
+    }
+    if (names.length > 0 && !(await askUntil(areSet, PAUSE_MS)))
+      throw new KafkaJSNonRetriableError(`Group '${this.name}' lacks ${listed(this.#configs)} on the target`)
+    if (!isLive) return
+    const planned = new Map(this.positions.map((position) => [keyOf(position), position.from]))
+    if ((await this.#sourceCommits(source)).some((commit) => planned.get(keyOf(commit)) !== commit.offset))
+      log.warn(`Group '${this.name}' has committed in the source during the migration. Stop it, and migrate again`)
+  }
+
+  /** @param {Admin} source */
+  async #sourceCommits(source) {
+    const commits = this.#kind ? [...(await commitsOf(source, this.name, this.#kind)).values()] : []
+    return commits.filter(({ topic }) => this.#shared.topics.names.has(topic))
+  }
+
+  /**
+   * Finds the positions that are still to be set. Resolves with the conflict, if there is one.
+   * @param {Admin} target @param {Map<string, Kind>} [onTarget] its groups, which saves asking for those that it lacks
+   */
+  async #compare(target, onTarget) {
+    const advice = 'or leave the group out with --group'
+    const kind = onTarget ? onTarget.get(this.name) : this.#kind
+    if (kind && kind !== this.#kind)
+      return `the target has a ${kind === 'group' ? 'consumer group' : kind} of this name. Delete it, ${advice}`
+    const hasProgress = onTarget?.has(this.#progressGroup) ?? true
+    const recorded = await commitsOf(target, this.#progressGroup, hasProgress ? 'group' : undefined)
+    const commits = await commitsOf(target, this.name, kind)
+    /** @type {Commit | undefined} */ let foreign
+    for (const position of this.positions) {
+      const [record, commit] = [recorded, commits].map((all) => all.get(keyOf(position)))
+      let fields
+      try {
+        fields = fieldsOf(record?.metadata ?? null, VERSION, this.#progressGroup)
+      } catch (error) {
+        if (error instanceof NewerStateError) return error.message
+        throw error
+      }
+      this.#hasBegun ||= record !== undefined
+      position.replaces = commit?.offset ?? -1
+      const isUnset = !commit || (commit.offset === fields.replaces && commit.offset !== record?.offset)
+      position.isCurrent = !isUnset && fields.from === position.from
+      if (position.isCurrent) position.to = Number(record?.offset)
+      else if (!isUnset && commit.offset !== record?.offset) foreign ??= commit
+    }
+    if (foreign)
+      return `it has its own offset on the target (${foreign.offset} in ${keyOf(foreign)}), which is not overwritten. Delete the group there, ${advice}`
+    if (kind && this.#toSet.length > 0 && (await hasMembers(target, this.name)))
+      return `it has members on the target. Stop them, ${advice}`
+  }
+
+  /** @param {Admin} target @param {Position[]} positions @param {boolean} isPending */
+  async #record(target, positions, isPending) {
+    const metadataOf = (/** @type {Position} */ { from, replaces }) =>
+      JSON.stringify({ version: VERSION, from, ...(isPending && { replaces }) })
+    for (const [topic, partitions] of byTopic(positions, metadataOf))
+      await target.setOffsets({ groupId: this.#progressGroup, topic, partitions })
+  }
+
+  /** Resolves with a text for each config that does not move. @param {Admin} target @param {import('./topic-configs.js').Configs} wanted */
+  async #planConfigs(target, wanted) {
+    const own = await ownConfigs(target, GROUP, this.name).catch(unlessLacking(undefined))
+    if (!own) return [`goes without ${listed(wanted)}, because the target has no group configs`]
+    const different = differing(own, wanted)
+    const texts = different.length > 0 ? [`keeps its own ${listed(picked(own, different))} on the target`] : []
+    for (const name of Object.keys(wanted).filter((one) => !(one in own)))
+      await this.#alter(target, picked(wanted, [name]), true).then(
+        () => (this.#configs[name] = wanted[name]),
+        (error) => {
+          if (error.retriable !== false) throw error
+          texts.push(`goes without ${name}=${wanted[name]}, which the target refuses (${error.message})`)
+        },
+      )
+    return texts
+  }
+
+  /** @param {Admin} target @param {import('./topic-configs.js').Configs} configs */
+  #alter(target, configs, validateOnly = false) {
+    return target.alterConfigs({
+      resources: [{ type: GROUP, name: this.name, configEntries: entriesOf(configs) }],
+      validateOnly,
+    })
+  }
+}
+
+/** For a call that an older Kafka refuses. @template T @param {T} otherwise */
+const unlessLacking = (otherwise) => (/** @type {{ retriable?: boolean }} */ error) => {
+  if (error.retriable !== false) throw error
+  return otherwise
+}
+
+/** @param {Admin} admin @param {string} groupId */
+const whyNoShareGroups = (admin, groupId) =>
+  admin.fetchShareOffsets({ groupId }).then(
+    () => undefined,
+    (error) => {
+      if (error.retriable !== false) throw error
+      return error.type === 'GROUP_ID_NOT_FOUND' ? undefined : String(error.message)
+    },
+  )
+
+/** @param {Admin} admin @param {string} groupId @param {Kind | undefined} kind undefined if the group does not exist */
+async function commitsOf(admin, groupId, kind) {
+  /** @type {Map<string, Commit>} */ const commits = new Map()
+  if (!kind) return commits
+  /** @type {{ topic: string, partitions: { partition: number, offset: string, metadata?: string | null }[] }[]} */
+  const found = await (kind === 'group'
+    ? admin.fetchOffsets({ groupId })
+    : admin.fetchShareOffsets({ groupId }).catch((error) => {
+        if (error.type !== 'GROUP_ID_NOT_FOUND') throw error
+        return []
+      }))
+  for (const { topic, partitions } of found)
+    for (const { partition, offset, metadata = null } of partitions)
+      if (Number(offset) >= 0)
+        commits.set(keyOf({ topic, partition }), { topic, partition, offset: Number(offset), metadata })
+  return commits
+}
+
+/** @param {Admin} admin @param {string} groupId */
+const hasMembers = (admin, groupId) =>
+  admin.describeGroups([groupId]).then(
+    ({ groups }) => groups.some(({ members }) => members.length > 0),
+    (error) => {
+      if (error.type !== 'GROUP_ID_NOT_FOUND') throw error
+      return false
+    },
+  )
+
+/** The positions as `setOffsets` takes them. @param {Position[]} positions @param {(position: Position) => string | null} metadataOf */
+function byTopic(positions, metadataOf) {
+  /** @type {Map<string, { partition: number, offset: string, metadata: string | null }[]>} */ const topics = new Map()
+  for (const position of positions) {
+    const commit = { partition: position.partition, offset: String(position.to), metadata: metadataOf(position) }
+    if (!topics.get(position.topic)?.push(commit)) topics.set(position.topic, [commit])
+  }
+  return topics
+}

@@ -1,0 +1,100 @@
+// The step that moves the offsets and configs of consumer groups and share groups.
+import { ConfigResourceTypes, TabmqOptionError } from '../base/index.js'
+import { markersWritten } from '../files/index.js'
+import { mapWithAdmins, withAdmin } from './admins.js'
+import { joined, noFindings } from './findings.js'
+import { GroupMove } from './group-move.js'
+
+/** These groups hold the progress of a copy into the source. Their offsets belong to another cluster. */
+const PROGRESS_GROUP = /^tabmq-migrate\.|^mirror\..+\.[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
+
+/**
+ * Reads the source's offsets. The records are copied later, so they include all that a group has read.
+ * @param {import('./step.js').Context<import('./step.js').Kafka>} context @returns {Promise<import('./step.js').Step>}
+ */
+export async function planGroups(context) {
+  const { source, target, topics, options, signal } = context
+  const own = noFindings()
+  const inSource = options.groups?.length === 0 ? new Map() : await sourceGroups(context)
+  const unknown = options.groups?.find((name) => !inSource.has(name))
+  if (unknown) throw new TabmqOptionError('groups', `the source has no group '${unknown}'`)
+  const names = (options.groups ?? [...inSource.keys()].filter((name) => !PROGRESS_GROUP.test(name))).slice().sort()
+  const onTarget = names.length > 0 ? await withAdmin(target, signal, groupKinds) : new Map()
+  const shared = { isLive: source.isLive, topics, onTarget, log: context.log }
+  const all = names.map((name) => new GroupMove(shared, name, inSource.get(name)))
+  // A group without offsets belongs to no topic, so a choice of topics leaves it out.
+  const takesAny = options.groups !== undefined || options.topics === undefined
+  const found = await mapWithAdmins(context, all, (move, admins) => move.plan(admins, takesAny))
+  const moves = all.filter((_, at) => found[at].items.length > 0)
+  for (const [at, name] of (options.groups ? names : []).entries())
+    if (found[at].items.length + found[at].leftOut.length === 0)
+      own.warnings.push(`Group '${name}' has no offsets in the topics that move`)
+
+  /** @template T @param {import('./step.js').Watching} watching @param {(move: GroupMove, admins: import('./topic-move.js').Admins) => Promise<T>} work */
+  const forEach = ({ onProgress }, work) => {
+    let done = 0
+    return mapWithAdmins(context, moves, async (move, admins) => {
+      const result = await work(move, admins)
+      onProgress({ name: move.name, done: ++done, of: moves.length })
+      return result
+    })
+  }
+  return {
+    ...joined([...found, own]),
+    async run(watching) {
+      await translate(
+        topics,
+        moves.flatMap(({ positions }) => positions),
+      )
+      const areSet = await forEach(watching, (move, admins) => move.run(admins))
+      return { groups: areSet.filter(Boolean).length }
+    },
+    verify: async (watching) => void (await forEach(watching, (move, admins) => move.verify(admins))),
+  }
+}
+
+/** @param {import('./admins.js').Admin} admin @returns {Promise<Map<string, import('./group-move.js').Kind>>} */
+async function groupKinds(admin) {
+  const { groups } = await admin.listGroups()
+  return new Map(
+    groups.map(({ groupId, protocolType }) => [groupId, protocolType === 'share' ? 'share group' : 'group']),
+  )
+}
+
+/** A group that has only configs has no kind. @param {import('./step.js').Context<unknown>} context */
+function sourceGroups({ source, signal }) {
+  return withAdmin(source.kafka, signal, async (admin) => {
+    // Offsets that a transaction has committed appear with its markers. Another Kafka may lack or deny these calls.
+    const optional = (/** @type {Error & { retriable?: boolean }} */ error) => {
+      if (error.retriable !== false || error.name === 'KafkaJSTimeout') throw error
+      return []
+    }
+    await markersWritten(admin, signal).catch(optional)
+    const configured = await admin.listConfigResources({ type: ConfigResourceTypes.GROUP }).catch(optional)
+    /** @type {Map<string, import('./group-move.js').Kind | undefined>} */
+    const groups = new Map(configured.map((name) => [name, undefined]))
+    for (const [name, kind] of await groupKinds(admin)) groups.set(name, kind)
+    return groups
+  })
+}
+
+/**
+ * Sets each position's `to`, with one call for each partition.
+ * @param {import('./step.js').MovedTopics} topics @param {import('./group-move.js').Position[]} positions
+ */
+async function translate(topics, positions) {
+  /** @type {Map<string, typeof positions>} */ const byPartition = new Map()
+  for (const position of positions) {
+    if (position.isCurrent) continue
+    const key = `${position.topic} ${position.partition}`
+    if (!byPartition.get(key)?.push(position)) byPartition.set(key, [position])
+  }
+  for (const some of byPartition.values()) {
+    const offsets = await topics.translate(
+      some[0].topic,
+      some[0].partition,
+      some.map(({ from }) => from),
+    )
+    some.forEach((position, at) => (position.to = offsets[at]))
+  }
+}

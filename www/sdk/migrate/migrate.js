@@ -1,0 +1,194 @@
+// Drives a migration: opens the source, makes the plans of all steps, and only then runs and verifies each. docs/MIGRATE.md
+// says what it promises.
+import { JOURNAL_TOPIC, KafkaJSNonRetriableError, TabmqOptionError } from '../base/index.js'
+import { asking, closingForMany } from '../platform/index.js'
+import { withAdmin } from './admins.js'
+import { joined, noFindings } from './findings.js'
+import { planGroups } from './groups.js'
+import { optionsOf } from './options.js'
+import { openSource } from './source.js'
+import { planTopics, selectTopics } from './topics.js'
+
+/** The error for a plan that can't run names this many of its reasons. */
+const REASONS_SHOWN = 5
+
+/**
+ * @typedef {import('./step.js').Step} Step
+ * @typedef {import('./source.js').OpenSource} Source
+ * @typedef {import('./options.js').Options} Options
+ * @typedef {import('../index.js').MigrationPlan} Plan
+ */
+
+/** @type {typeof import('../index.js').migrate} */
+export async function migrate(given) {
+  const options = optionsOf(given)
+  options.signal?.throwIfAborted()
+  // Not with the signal: the steps must have ended, and the source must be closed, before this call rejects.
+  return asking(() => new Migration(options).run()).catch((error) => {
+    options.signal?.throwIfAborted()
+    throw error
+  })
+}
+
+class Migration {
+  #options
+  #ending = closingForMany()
+  #isRunning = false
+  /** In the order in which they run. @type {Map<'topics' | 'queues' | 'groups', Step>} */ #steps = new Map()
+  /** What belongs to no step. */ #own = noFindings()
+  /** @type {import('../kafka/common/logger.js').Logger} */
+  #log = {
+    warn: (message) => {
+      this.#own.warnings.push(message)
+      if (this.#isRunning) this.#options.onWarning?.(message)
+    },
+    error: (message) => this.#log.warn(message),
+    info() {},
+    debug() {},
+    setLogLevel() {},
+    namespace: () => this.#log,
+  }
+
+  /** @param {Options} options */
+  constructor(options) {
+    this.#options = options
+  }
+
+  async run() {
+    const { from, signal: given, onProgress } = this.#options
+    const { signal } = this.#ending
+    const end = () => this.#ending.abort(given?.reason)
+    given?.addEventListener('abort', end)
+    /** @type {Source | undefined} */ let source
+    try {
+      source = await openSource(from, {
+        signal,
+        onProgress: ({ text }) => onProgress?.({ phase: 'opening', step: 'source', name: text, done: 0, of: 0 }),
+      })
+      const { failed } = source
+      failed.addEventListener('abort', () => this.#ending.abort(failed.reason))
+      return await this.#move(source)
+    } catch (error) {
+      this.#ending.abort(error)
+      // A source that has failed is the cause of whatever a step has noticed.
+      if (!given?.aborted) await source?.check()
+      throw error
+    } finally {
+      given?.removeEventListener('abort', end)
+      await Promise.allSettled([...this.#steps.values()].map((step) => step.close?.()))
+      await source?.close()
+    }
+  }
+
+  /** @param {Source} source @returns {Promise<import('../index.js').MigrationReport>} */
+  async #move(source) {
+    const { dryRun, allowLoss, onPlan } = this.#options
+    const replicationFactor = await this.#plan(source)
+    await source.check()
+    /** @returns {Plan} */
+    const current = () => {
+      const found = joined([{ ...noFindings(), warnings: source.warnings }, ...this.#steps.values(), this.#own])
+      const canRun = reasonsAgainst(found, allowLoss).length === 0
+      return { source: source.description, replicationFactor, ...found, canRun }
+    }
+    const plan = current()
+    const reasons = reasonsAgainst(plan, allowLoss)
+    await onPlan?.(plan)
+    if (!dryRun && reasons.length > 0) throw refusal(reasons, plan)
+    const written = dryRun ? [] : await this.#runSteps()
+    await source.check()
+    this.#ending.signal.throwIfAborted()
+    const total = (/** @type {keyof import('../index.js').MigrationCounts} */ name) =>
+      written.reduce((sum, counts) => sum + (counts[name] ?? 0), 0)
+    return { ...current(), copied: { records: total('records'), messages: total('messages'), groups: total('groups') } }
+  }
+
+  /** Resolves with what each step has written. */
+  async #runSteps() {
+    const { onProgress } = this.#options
+    const { signal } = this.#ending
+    const written = []
+    this.#isRunning = true
+    signal.throwIfAborted()
+    for (const step of this.#steps.values()) await step.begin?.()
+    for (const [name, step] of this.#steps) {
+      /** @param {'copying' | 'verifying'} phase @returns {import('./step.js').Watching} */
+      const watching = (phase) => ({ onProgress: (progress) => onProgress?.({ phase, step: name, ...progress }) })
+      signal.throwIfAborted()
+      written.push((await step.run(watching('copying'))) ?? {})
+      await step.verify(watching('verifying'))
+    }
+    for (const step of this.#steps.values()) await step.finish?.()
+    return written
+  }
+
+  /** Resolves with the replication factor of new topics. @param {Source} source */
+  async #plan(source) {
+    const options = this.#options
+    const { kafka: target } = options
+    const { signal } = this.#ending
+    const { names, others, hasJournal } = await selectTopics(source, options.topics, signal)
+    const context = { source, options, signal, log: this.#log }
+    /** @type {import('./step.js').MovedTopics} */
+    let topics = { names: new Set(), progressId: '', replicationFactor: -1, translate: async () => [] }
+    /** @type {Step | undefined} */ let groups
+    if (target) {
+      await checkAnotherCluster(source, target, signal)
+      const step = await planTopics({ ...context, target }, names)
+      this.#steps.set('topics', step)
+      topics = step.topics
+      groups = await planGroups({ ...context, target, topics })
+    } else
+      for (const name of [...names, ...others].sort())
+        this.#leaveOut('topic', name, 'stays behind, because there is no Kafka target')
+
+    if (hasJournal) this.#leaveOut('journal', JOURNAL_TOPIC, 'the queues are not selected, and stay behind')
+    // Last, so that no consumer finds its offsets while their records are missing.
+    if (groups) this.#steps.set('groups', groups)
+    if (target)
+      this.#leaveOut(
+        'security',
+        '',
+        "Kafka's users, ACLs, quotas and transactional ids don't move. Set them up on the target",
+      )
+    return target && topics.replicationFactor
+  }
+
+  /** @param {string} kind @param {string} name @param {string} text */
+  #leaveOut(kind, name, text) {
+    this.#own.leftOut.push({ kind, name, text, losesMessages: false })
+  }
+}
+
+/**
+ * Two clusters may have been given the same id, so the addresses count, too.
+ * @param {Source} source @param {import('./step.js').Kafka} target @param {AbortSignal} signal
+ */
+async function checkAnotherCluster(source, target, signal) {
+  if (!source.isLive) return
+  const [one, other] = await Promise.all(
+    [source.kafka, target].map(async (kafka) => {
+      const { clusterId, brokers } = await withAdmin(kafka, signal, (admin) => admin.describeCluster())
+      return String([clusterId, brokers.map(({ host, port }) => `${host}:${port}`).sort()])
+    }),
+  )
+  if (one === other) throw new TabmqOptionError('to', 'must be another cluster than the source')
+}
+
+/** @param {import('./findings.js').Findings} findings @param {boolean} allowLoss */
+const reasonsAgainst = ({ conflicts, missingPermissions, leftOut }, allowLoss) => [
+  ...[...conflicts, ...leftOut.filter(({ losesMessages }) => losesMessages && !allowLoss)].map(
+    ({ kind, name, text }) => `${kind} '${name}': ${text}`,
+  ),
+  ...missingPermissions.map(
+    ({ operation, resourceType, name }) => `permission to ${operation} on ${resourceType} '${name}' is missing`,
+  ),
+]
+
+/** @param {string[]} reasons @param {Plan} plan */
+function refusal(reasons, plan) {
+  const more =
+    reasons.length > REASONS_SHOWN ? [`and ${reasons.length - REASONS_SHOWN} more, see the error's plan`] : []
+  const lines = ["The migration can't run, and nothing was written:", ...reasons.slice(0, REASONS_SHOWN), ...more]
+  return Object.assign(new KafkaJSNonRetriableError(lines.join('\n- ')), { plan })
+}

@@ -1,0 +1,74 @@
+// What a topic's records demand of the configs of its copy.
+import { decodeBatches } from '../kafka/index.js'
+
+/** @typedef {ReturnType<typeof decodeBatches>[number]} Batch */
+
+export class SourceRecords {
+  #parts
+  /** @type {Promise<number> | undefined} */ #oldest
+
+  /**
+   * @param {{ admin: import('./admins.js').Admin, reader: import('../kafka/batches.js').BatchReader, topic: string,
+   *   offsets: { partition: number, low: string, high: string }[], signal: AbortSignal }} parts
+   */
+  constructor(parts) {
+    this.#parts = parts
+  }
+
+  get #filled() {
+    return this.#parts.offsets.filter(({ low, high }) => low !== high)
+  }
+
+  /** The oldest timestamp in the partitions' first batches, because Kafka can't look up the oldest of all. */
+  oldest() {
+    return (this.#oldest ??= this.#findOldest())
+  }
+
+  async #findOldest() {
+    const { reader, topic, signal } = this.#parts
+    let oldest = Infinity
+    for (const { partition } of this.#filled) {
+      const { bytes } = await reader.fetch({ topic, partition, maxBytes: 1, signal })
+      for (const { timestamp } of decodeBatches(bytes)[0]?.messages ?? [])
+        if (Number(timestamp) >= 0) oldest = Math.min(oldest, Number(timestamp))
+    }
+    return oldest
+  }
+
+  /** @param {number} time */
+  async hasAfter(time) {
+    const { admin, topic } = this.#parts
+    if (this.#filled.length === 0) return false
+    const ends = new Map(this.#filled.map(({ partition, high }) => [partition, Number(high)]))
+    const found = await admin.fetchTopicOffsetsByTimestamp(topic, time + 1)
+    return found.some(({ partition, offset }) => Number(offset) < (ends.get(partition) ?? 0))
+  }
+
+  /** Reads the whole topic, unless it finds one. */
+  hasKeyless() {
+    return this.#some(({ messages }) => messages.some((/** @type {{ key: unknown }} */ { key }) => key === null))
+  }
+
+  /** True if a record exceeds the limit even in a batch of its own. Reads the whole topic. @param {number} bytes */
+  hasLarger(bytes) {
+    const isLarge = (/** @type {import('../index.js').KafkaMessage} */ { key, value }) =>
+      (key?.length ?? 0) + (value?.length ?? 0) > bytes
+    return this.#some(
+      (batch) =>
+        batch.size > bytes &&
+        (batch.messages.length === 1 || (batch.compression === 'none' && batch.messages.some(isLarge))),
+    )
+  }
+
+  /** @param {(batch: Batch) => boolean} isWanted */
+  async #some(isWanted) {
+    const { reader, topic, signal } = this.#parts
+    for (const { partition, low, high } of this.#filled)
+      for (let offset = Number(low); offset < Number(high);) {
+        const batches = decodeBatches((await reader.fetch({ topic, partition, offset, signal })).bytes)
+        if (batches.some((batch) => !batch.control && isWanted(batch))) return true
+        offset = Math.max(offset + 1, (batches.at(-1)?.lastOffset ?? Infinity) + 1)
+      }
+    return false
+  }
+}

@@ -1,0 +1,144 @@
+// The step that moves topics with their configs and records.
+import { JOURNAL_TOPIC, TabmqOptionError } from '../base/index.js'
+import { BatchReader } from '../kafka/index.js'
+import { RESTORE_TOPIC } from '../files/index.js'
+import { RecordCopier } from '../remote/index.js'
+import { mapWithAdmins, withAdmin } from './admins.js'
+import { joined, noFindings } from './findings.js'
+import { missingOn } from './permissions.js'
+import { TargetTopics } from './target-topics.js'
+import { TopicMove } from './topic-move.js'
+
+/** The copier limits the partitions in flight. This limits the topics that wait for it. */
+const TOPICS_AT_ONCE = 16
+
+/**
+ * The source's topics that move, and the `others`. Internal ones are in neither list.
+ * @param {import('./step.js').Source} source @param {string[] | undefined} wanted @param {AbortSignal} signal
+ */
+export async function selectTopics(source, wanted, signal) {
+  const { topics } = await withAdmin(source.kafka, signal, (admin) => admin.describeTopics())
+  const all = new Set(topics.flatMap(({ name, internal }) => (internal || name === RESTORE_TOPIC ? [] : [name])).sort())
+  const unknown = wanted?.find((name) => !all.has(name))
+  if (unknown) {
+    const isInternal = topics.some(({ name }) => name === unknown)
+    throw new TabmqOptionError(
+      'topics',
+      isInternal ? `'${unknown}' is an internal topic` : `the source has no topic '${unknown}'`,
+    )
+  }
+  const names = new Set(wanted?.slice().sort() ?? all)
+  return {
+    names: [...names],
+    others: [...all].filter((name) => !names.has(name)),
+    hasJournal: topics.some(({ name }) => name === JOURNAL_TOPIC),
+  }
+}
+
+/**
+ * @param {Omit<import('./step.js').Context<import('./step.js').Kafka>, 'topics'>} context @param {string[]} names
+ * @returns {Promise<import('./step.js').Step & { topics: import('./step.js').MovedTopics }>}
+ */
+export async function planTopics(context, names) {
+  const { source, target: kafka, options, signal, log } = context
+  const target = await TargetTopics.open(kafka, options.replicationFactor, signal)
+  const copier = new RecordCopier({ source: source.kafka, target: kafka, sourceId: source.id, signal, log })
+  const reader = new BatchReader(source.kafka)
+  const close = async () => {
+    reader.close()
+    await copier.close()
+  }
+  try {
+    const progress = { groups: { [copier.id]: ['Read'] }, transactionalIds: [copier.id] }
+    const missingPermissions = names.length > 0 ? await missingOn(kafka, 'kafka', progress, signal) : []
+    const canReadProgress = missingPermissions.every(({ resourceType }) => resourceType !== 'Group')
+    const shared = { source, target, copier, reader, canReadProgress, allowLoss: options.allowLoss, signal, log }
+    const moves = new Map(names.map((name) => [name, new TopicMove(shared, name)]))
+    const all = [...moves.values()]
+    const found = await mapWithAdmins(context, all, (move, admins) => move.plan(admins))
+    /** @type {Promise<unknown>} */ let catchingUp = Promise.resolve()
+    const counts = { records: 0 }
+
+    /** A live source may have got the records that a position refers to after their topic was copied. @param {TopicMove} move */
+    const catchUp = async (move) => {
+      await mapWithAdmins(context, [move], (one, admins) => one.prepare(admins))
+      if (move.mayCopy) counts.records += (await move.copy.run()).records
+      await move.copy.verify()
+    }
+    return {
+      ...joined([...found, { ...noFindings(), missingPermissions }]),
+      topics: {
+        names: new Set(names),
+        progressId: copier.id,
+        replicationFactor: target.replicationFactor,
+        async translate(topic, partition, offsets) {
+          const move = /** @type {TopicMove} */ (moves.get(topic))
+          await (catchingUp = catchingUp.then(
+            () => source.isLive && move.mayEndBefore(partition, offsets) && catchUp(move),
+          ))
+          return move.copy.translate(partition, offsets)
+        },
+      },
+      async run({ onProgress }) {
+        await target.create(all.flatMap(({ spec }) => spec ?? []))
+        await mapWithAdmins(context, all, (move, admins) => move.prepare(admins))
+        await forEachTopic(
+          all,
+          onProgress,
+          ({ left }) => left,
+          async ({ copy, mayCopy }, tell) => {
+            if (!mayCopy) return
+            const total = copy.left
+            const { records } = await copy.run({ onProgress: ({ left }) => tell(total - left) })
+            counts.records += records
+          },
+        )
+        return counts
+      },
+      verify: ({ onProgress }) =>
+        forEachTopic(
+          all,
+          onProgress,
+          ({ copy }) => copy.copied,
+          async ({ name, copy }, tell) => {
+            const { gone } = await copy.verify({ onProgress: ({ records }) => tell(records) })
+            if (gone > 0)
+              log.warn(`The target's retention or compaction has already removed ${gone} records of topic '${name}'`)
+          },
+        ),
+      finish: async () => void (await mapWithAdmins(context, all, (move, admins) => move.finish(admins))),
+      close,
+    }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+/**
+ * Works on several topics at a time, and adds up their progress.
+ * @param {TopicMove[]} moves @param {import('./step.js').Watching['onProgress']} onProgress
+ * @param {(move: TopicMove) => number} sizeOf @param {(move: TopicMove, tell: (done: number) => void) => Promise<void>} work
+ */
+async function forEachTopic(moves, onProgress, sizeOf, work) {
+  const waiting = moves.map((move) => ({ move, size: sizeOf(move) })).reverse()
+  const of = waiting.reduce((sum, { size }) => sum + size, 0)
+  let done = 0
+  onProgress({ done, of })
+  const worker = async () => {
+    for (let next; (next = waiting.pop());) {
+      const { move, size } = next
+      let told = 0
+      const tell = (/** @type {number} */ count) => {
+        const more = Math.min(count, size) - told
+        if (more <= 0) return
+        told += more
+        onProgress({ name: move.name, done: (done += more), of })
+      }
+      await work(move, tell)
+      tell(size)
+    }
+  }
+  // After a failure, the migration aborts its signal, which ends the other workers.
+  await Promise.all(Array.from({ length: TOPICS_AT_ONCE }, worker))
+}

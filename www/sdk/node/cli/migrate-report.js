@@ -1,0 +1,184 @@
+// The texts of `npx tabmq migrate`: the plan, the progress, and the report.
+import { printable } from './arguments.js'
+
+/** A table with more rows of one kind shows only their first ones. `--json` has all. */
+const ROWS_MAX = 50
+/** Findings with the same text share a line, with up to this many names. */
+const NAMES_MAX = 10
+/** The time between two lines of progress on a terminal and in a log file, in ms. */
+const [TERMINAL_MS, LOG_MS] = [100, 2000]
+const ACTIONS = { create: 'create', reuse: 'use existing', resume: 'resume', none: 'up to date' }
+const SIDES = { source: 'the source', kafka: 'Kafka', rabbitmq: 'RabbitMQ' }
+
+/**
+ * @typedef {import('../../index.js').MigrationPlan} Plan
+ * @typedef {import('./migrate-flags.js').Flags} Flags
+ * @typedef {Parameters<NonNullable<import('../../index.js').MigrateOptions['onProgress']>>[0]} Progress
+ */
+
+/** Also replaces the marks that reverse the direction of a line. @param {string} text */
+export const shown = (text) => printable(text).replace(/[\u202a-\u202e\u2066-\u2069\u2028\u2029]/g, '\ufffd')
+
+const digits = (/** @type {number} */ count) => count.toLocaleString('en-US')
+/** @param {number} count @param {string} plural */
+const counted = (count, plural) => `${digits(count)} ${count === 1 ? plural.replace(/s$/, '') : plural}`
+/** @param {string} title @param {string[]} lines */
+const section = (title, lines) => (lines.length > 0 ? ['', `${title}:`, ...lines.map((line) => `  ${line}`)] : [])
+/** @param {string[]} lines */
+const textOf = (lines) => lines.map(shown).join('\n')
+
+/** Without the login. @param {string} url */
+function placeOf(url) {
+  const { protocol, host, pathname } = new URL(url)
+  return `${protocol}//${host}${pathname}`
+}
+
+/** @param {Plan} plan @param {Flags} flags */
+export function planText(plan, { kafka, rabbitmq, options }) {
+  const losses = plan.leftOut.filter(({ losesMessages }) => losesMessages)
+  const createsTopics = plan.items.some(
+    ({ kind, action }) => ['topic', 'journal'].includes(kind) && action === 'create',
+  )
+  const replicas = createsTopics ? ` (replication factor ${plan.replicationFactor} for new topics)` : ''
+  return textOf([
+    `From: ${plan.source}`,
+    ...(kafka ? [`To:   Kafka at ${kafka.brokers.join(', ')}${replicas}`] : []),
+    ...(rabbitmq ? [`To:   RabbitMQ at ${placeOf(rabbitmq)}`] : []),
+    ...section('Plan', plan.items.length > 0 ? table(plan.items) : ['nothing is selected, or the source is empty']),
+    ...section('Not moved', findingLines(plan.leftOut.filter(({ losesMessages }) => !losesMessages))),
+    ...section('Warnings', plan.warnings),
+    ...section(`Loses messages (${options.allowLoss ? 'accepted with' : 'needs'} --allow-loss)`, findingLines(losses)),
+    ...section('Conflicts', findingLines(plan.conflicts)),
+    ...Object.entries(SIDES).flatMap(([side, name]) =>
+      section(
+        `Missing permissions on ${name}`,
+        permissionLines(plan.missingPermissions.filter(({ on }) => on === side)),
+      ),
+    ),
+    '',
+  ])
+}
+
+/** @param {Plan['items']} items */
+function table(items) {
+  /** @type {Map<string, number>} */ const totals = new Map()
+  const rows = items.flatMap(({ kind, name, action, counts }) => {
+    const total = (totals.get(kind) ?? 0) + 1
+    totals.set(kind, total)
+    const bound = (/** @type {string} */ unit) =>
+      kind === 'topic' && unit === 'records' && counts[unit] ? 'up to ' : ''
+    const amounts = Object.entries(counts).map(([unit, count]) => bound(unit) + counted(count, unit))
+    return total > ROWS_MAX ? [] : [[ACTIONS[action], kind, name, amounts.join(', ')]]
+  })
+  // One long name must not push all other rows aside.
+  const widths = [0, 1, 2].map((at) => Math.max(...rows.map((row) => (row[at].length > 40 ? 0 : row[at].length))))
+  return [
+    ...rows.map((row) =>
+      row
+        .map((cell, at) => cell.padEnd(widths[at] ?? 0))
+        .join('  ')
+        .trimEnd(),
+    ),
+    ...[...totals].flatMap(([kind, total]) =>
+      total > ROWS_MAX ? [`and ${digits(total - ROWS_MAX)} more of kind ${kind} (--json lists all)`] : [],
+    ),
+  ]
+}
+
+/** @param {{ kind: string, name: string, text: string }[]} findings */
+function findingLines(findings) {
+  /** @type {Map<string, { kind: string, text: string, names: string[] }>} */ const alike = new Map()
+  for (const { kind, name, text } of findings) {
+    const line = alike.get(`${kind} ${text}`) ?? { kind, text, names: [] }
+    alike.set(`${kind} ${text}`, line)
+    if (name) line.names.push(`'${name}'`)
+  }
+  return [...alike.values()].map(({ kind, text, names }) => {
+    const more = names.length > NAMES_MAX ? ` and ${digits(names.length - NAMES_MAX)} more` : ''
+    return names.length > 0 ? `${kind} ${names.slice(0, NAMES_MAX).join(', ')}${more}: ${text}` : text
+  })
+}
+
+/** @param {Plan['missingPermissions']} missing */
+function permissionLines(missing) {
+  const lines = missing.map(({ operation, resourceType, name }) => `${operation} on ${resourceType} '${name}'`)
+  const isForProgress = missing.some(
+    ({ resourceType, name }) => resourceType !== 'Topic' && name.startsWith('tabmq-migrate.'),
+  )
+  const hint = "Names that begin with 'tabmq-migrate.' hold the progress. ACLs for that prefix cover them all."
+  return isForProgress ? [...lines, hint] : lines
+}
+
+/** @param {import('../../index.js').MigrationReport} report @param {Set<string>} warned the warnings that have been printed @param {Flags} flags */
+export function reportText({ copied, items, warnings }, warned, flags) {
+  const { kafka, rabbitmq, source } = flags
+  const has = (/** @type {string} */ wanted) => items.some(({ kind }) => kind === wanted)
+  const parts = [
+    ...(has('topic') ? [counted(copied.records, 'records')] : []),
+    ...(has('group') || has('share group') ? [`the offsets of ${counted(copied.groups, 'groups')}`] : []),
+    ...(has('journal') ? ["the queues' journal"] : []),
+    ...(rabbitmq ? [`${counted(copied.messages, 'messages')} to RabbitMQ`] : []),
+  ]
+  const isIdle = items.every(({ action }) => action === 'none') && Object.values(copied).every((count) => count === 0)
+  return textOf([
+    ...warnings.flatMap((warning) => (warned.has(warning) ? [] : `warning: ${warning}`)),
+    `Migrated and verified: ${isIdle ? 'nothing was left to do' : parts.join(', ') || 'nothing'}.`,
+    ...section('Next', [
+      ...(warnings.length > 0 ? [`Read the ${counted(warnings.length, 'warnings')} above.`] : []),
+      ...(source
+        ? ['If applications still use the source, stop them and run this command again to copy the rest.']
+        : []),
+      ...(kafka && has('topic') ? [`Point your Kafka clients at ${kafka.brokers.join()}.`] : []),
+      ...(has('journal') ? ['Serve the queues from their journal on Kafka:', `    ${journalCommand(flags)}`] : []),
+      ...(rabbitmq ? [`Point your queues' clients at ${placeOf(rabbitmq)}.`] : []),
+      'Keep the source until your applications work on the target.',
+    ]),
+  ])
+}
+
+/** @param {Flags} flags */
+function journalCommand({ kafka, caFile }) {
+  const quoted = (/** @type {string} */ word) =>
+    /^[\w./:,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+  const { brokers = [], sasl, ssl } = kafka ?? {}
+  return [
+    caFile && `NODE_EXTRA_CA_CERTS=${quoted(caFile)}`,
+    sasl && 'TABMQ_JOURNAL_PASSWORD=…',
+    `npx tabmq --journal ${quoted(brokers.join())}`,
+    ssl && '--journal-tls',
+    sasl && `--journal-user ${quoted(sasl.username)} --journal-mechanism ${sasl.mechanism}`,
+    '--amqp-port 5672',
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
+
+/** Rewrites one line on a terminal, and writes a line every few seconds elsewhere. */
+export class ProgressLine {
+  #stream
+  #last = { activity: '', text: '', at: 0 }
+
+  /** @param {NodeJS.WriteStream} stream */
+  constructor(stream) {
+    this.#stream = stream
+  }
+
+  /** @param {Progress} progress */
+  show({ phase, step, name, done, of }) {
+    if (phase !== 'opening' && of === 0) return
+    const { isTTY, columns } = this.#stream
+    const activity = `${phase} ${step}`
+    const amount = `${digits(done)} of ${digits(of)} (${Math.floor((100 * done) / of)}%)`
+    const text = shown(phase === 'opening' ? (name ?? activity) : `${activity}: ${amount}`)
+    const isDue = performance.now() - this.#last.at >= (isTTY ? TERMINAL_MS : LOG_MS)
+    if (text === this.#last.text || (activity === this.#last.activity && done < of && !isDue)) return
+    this.#last = { activity, text, at: performance.now() }
+    this.#stream.write(isTTY ? `\r${text.slice(0, (columns || 80) - 1)}\x1b[K` : `${text}\n`)
+  }
+
+  /** Makes room for other output. */
+  clear() {
+    if (this.#stream.isTTY && this.#last.text) this.#stream.write('\r\x1b[K')
+    this.#last = { activity: '', text: '', at: 0 }
+  }
+}

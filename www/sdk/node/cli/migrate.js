@@ -1,0 +1,146 @@
+// `npx tabmq migrate`: the package's `migrate` on the command line.
+import { constants } from 'node:os'
+import { connectKafka, logLevel, migrate } from '../../index.js'
+import { messageOf } from '../../base/index.js'
+import { flagOf } from './arguments.js'
+import { FLAGS, flagsOf } from './migrate-flags.js'
+import { ProgressLine, planText, reportText, shown } from './migrate-report.js'
+import { watchNpx } from './npx.js'
+
+const [FAILED, WRONG_ARGUMENTS, BLOCKED] = [1, 2, 3]
+/** The time that the steps get to end after Ctrl-C, in ms. Ending at any moment is safe, but leaves a transaction open. */
+const END_WAIT_MS = 10000
+
+/** @typedef {import('./migrate-flags.js').Flags} Flags */
+
+/** @param {string[]} args */
+export async function run(args) {
+  const status = await new Command(flagsOf(args)).run()
+  // A pipe may not have taken a long plan yet.
+  await Promise.all([process.stdout, process.stderr].map((stream) => new Promise((done) => stream.write('', done))))
+  process.exit(status)
+}
+
+class Command {
+  #flags
+  #progress = new ProgressLine(process.stderr)
+  #ending = new AbortController()
+  /** @type {'SIGINT' | 'SIGTERM' | undefined} */ #interruption
+  /** @type {import('../../index.js').MigrationPlan | undefined} */ #plan
+  /** The warnings that have been printed. @type {Set<string>} */ #warned = new Set()
+  /** @type {import('../../index.js').RemoteKafka[]} */ #connections = []
+
+  /** @param {Flags} flags */
+  constructor(flags) {
+    this.#flags = flags
+  }
+
+  /** Resolves with the exit status. */
+  async run() {
+    for (const name of /** @type {const} */ (['SIGINT', 'SIGTERM'])) process.on(name, () => this.#interrupt(name))
+    watchNpx(() => this.#interrupt('SIGTERM'))
+    // A reader such as `head` must not end the migration.
+    for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
+    try {
+      return this.#report(await this.#migrate())
+    } catch (error) {
+      if (error?.plan) return this.#report({ ...error.plan, copied: { records: 0, messages: 0, groups: 0 } })
+      return this.#fail(error)
+    } finally {
+      await Promise.allSettled(this.#connections.map((kafka) => kafka.close()))
+    }
+  }
+
+  async #migrate() {
+    const { path, source, kafka, rabbitmq, options, isJson } = this.#flags
+    const target = kafka && (await this.#connect(kafka, '--to', ''))
+    return migrate({
+      ...options,
+      from: source ? await this.#connect(source, 'SOURCE', 'source-') : path,
+      to: [target, rabbitmq].filter((one) => one !== undefined),
+      signal: this.#ending.signal,
+      onProgress: (progress) => this.#progress.show(progress),
+      onWarning: (text) => {
+        if (!this.#warned.has(text)) this.#say(`warning: ${text}`)
+        this.#warned.add(text)
+      },
+      onPlan: (plan) => {
+        this.#warned = new Set(plan.warnings)
+        this.#plan = plan
+        this.#progress.clear()
+        if (!isJson) console.log(planText(plan, this.#flags))
+      },
+    })
+  }
+
+  /** @param {NonNullable<Flags['kafka']>} connection @param {string} argument that has the address @param {string} prefix of its flags */
+  async #connect(connection, argument, prefix) {
+    const kafka = await connectKafka({
+      ...connection,
+      clientId: 'tabmq-migrate',
+      signal: this.#ending.signal,
+      logLevel: logLevel.WARN,
+      logCreator: () => (entry) => this.#say(`warning: ${entry.log.message}`),
+    }).catch((error) => {
+      if (error.mechanisms)
+        throw new Error(`${argument}: the cluster wants a login (${error.mechanisms.join(', ')}). Add --${prefix}user`)
+      const isLogin = error.name === 'KafkaJSSASLAuthenticationError'
+      const hint = /self.signed|unable to verify|local issuer/.test(error.message)
+        ? `. For a private CA, add --${prefix}ca`
+        : ''
+      throw new Error(`${isLogin ? `--${prefix}user` : argument}: ${error.message}${hint}`)
+    })
+    this.#connections.push(kafka)
+    return kafka
+  }
+
+  /** @param {import('../../index.js').MigrationReport} report */
+  #report(report) {
+    const { isJson, options } = this.#flags
+    this.#progress.clear()
+    if (isJson)
+      console.log(JSON.stringify(report, null, 2).replace(/[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g, escaped))
+    else if (report.canRun && options.dryRun)
+      console.log('The plan can run. Nothing was written, because this is a dry run.')
+    else if (report.canRun) console.log(reportText(report, this.#warned, this.#flags))
+    if (!report.canRun) this.#say("The plan can't run, and nothing was written. Resolve what it lists, and try again.")
+    return report.canRun ? 0 : BLOCKED
+  }
+
+  /** @param {Error & { option?: string }} error */
+  #fail(error) {
+    const hasBegun = this.#plan?.canRun && !this.#flags.options.dryRun
+    const resume = 'What was copied stays on the target. Run the same command again to resume.'
+    if (this.#interruption) {
+      this.#say(`Interrupted. ${hasBegun ? resume : 'Nothing was written.'}`)
+      return 128 + constants.signals[this.#interruption]
+    }
+    const { option } = error
+    if (option && !hasBegun) {
+      this.#say((FLAGS[option] ?? flagOf(option)) + error.message.slice(option.length))
+      return WRONG_ARGUMENTS
+    }
+    this.#say(messageOf(error))
+    if (hasBegun) this.#say(`The migration is not complete. ${resume}`)
+    return FAILED
+  }
+
+  /** @param {'SIGINT' | 'SIGTERM'} name */
+  #interrupt(name) {
+    // npx passes on the Ctrl-C that this process has got from the terminal, too.
+    if (this.#interruption) return
+    this.#interruption = name
+    const reason = new Error('Interrupted')
+    this.#ending.abort(reason)
+    setTimeout(() => process.exit(this.#fail(reason)), END_WAIT_MS)
+  }
+
+  /** @param {string} sentence */
+  #say(sentence) {
+    this.#progress.clear()
+    console.error(`tabmq: ${shown(sentence)}`)
+  }
+}
+
+/** JSON allows characters that a terminal would obey. @param {string} character */
+const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
