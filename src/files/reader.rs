@@ -48,6 +48,7 @@ pub struct TopicReader {
     topic: Option<TopicName>,
     partitions: SortedMap<PartitionIndex, Files>,
     batch_bytes_max: usize,
+    ignores_indexes: bool,
 }
 
 /// The files of a partition with their paths, by the offset in their names.
@@ -60,6 +61,7 @@ struct Files {
     epochs: Option<(String, Vec<EpochStart>)>,
 }
 
+/// A batch. If the indexes are ignored, it may be consecutive batches of one epoch, outside transactions.
 #[derive(Debug, Clone, Copy)]
 struct BatchPlace {
     at: usize,
@@ -80,6 +82,12 @@ struct TxnPart {
 }
 
 impl TopicReader {
+    /// A reader that does not check the index files. It therefore keeps nothing for each batch outside transactions.
+    #[doc(hidden)]
+    pub fn without_indexes() -> Self {
+        Self { ignores_indexes: true, ..Self::default() }
+    }
+
     /// Reads one file. After an error, the reader cannot be used any more.
     pub fn read(&mut self, path: &str, bytes: &Bytes) -> Result<(), FileError> {
         self.read_part(path, 0, bytes)
@@ -104,12 +112,13 @@ impl TopicReader {
                 let twice = from == 0 && files.logs.contains_key(&base);
                 if !twice {
                     let (_, places) = files.logs.entry(base).or_insert((given, Vec::new()));
-                    let largest =
-                        read_log(base, from, &bytes.slice(..log_end(bytes)), places).map_err(wrong)?;
+                    let log = bytes.slice(..log_end(bytes));
+                    let largest = read_log(base, from, &log, places, self.ignores_indexes).map_err(wrong)?;
                     self.batch_bytes_max = self.batch_bytes_max.max(largest);
                 }
                 twice
             }
+            FileKind::OffsetIndex(_) | FileKind::TimeIndex(_) if self.ignores_indexes => false,
             FileKind::OffsetIndex(base) => {
                 let entries = parse_offsets(base, bytes).map_err(wrong)?;
                 files.offset_indexes.insert(base, (given, entries)).is_some()
@@ -167,6 +176,7 @@ fn read_log(
     from: usize,
     bytes: &Bytes,
     places: &mut Vec<BatchPlace>,
+    merges: bool,
 ) -> Result<usize, (usize, Fault)> {
     let (mut at, mut largest) = (0, 0);
     while at < bytes.len() {
@@ -203,7 +213,7 @@ fn read_log(
         if let Some(before) = places.last().filter(|before| before.epoch > header.partition_leader_epoch) {
             return Err((at, Fault::EpochWentBack(before.epoch)));
         }
-        places.push(BatchPlace {
+        let place = BatchPlace {
             at: from + at,
             base: header.base_offset,
             last: header.last_offset(),
@@ -211,7 +221,14 @@ fn read_log(
             max_timestamp: header.max_timestamp,
             records: header.record_count.unsigned_abs(),
             txn: producer.map(|producer| TxnPart { producer, marker }),
-        });
+        };
+        match places.last_mut() {
+            Some(run) if merges && run.txn.or(place.txn).is_none() && run.epoch == place.epoch => {
+                run.last = place.last;
+                run.records = run.records.saturating_add(place.records);
+            }
+            _ => places.push(place),
+        }
         at += size;
         largest = largest.max(size);
     }
@@ -312,5 +329,30 @@ fn check_entries<E>(
     match entries.iter().position(|entry| !fits(entry, batches)) {
         Some(index) => Err(FileError::new(path, index * entry_bytes, Fault::EntryDiffersFromLog)),
         None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+
+    use super::*;
+
+    #[test]
+    fn without_indexes_the_facts_are_the_same_and_batches_take_no_memory() {
+        let batch = |base: i64| {
+            let mut builder = BatchBuilder::new(BatchOptions::default());
+            (0..2).for_each(|_| builder.push(0, None, None, &[]));
+            [&base.to_be_bytes()[..], &builder.build()[8..]].concat()
+        };
+        let log = Bytes::from([0, 2, 7, 9].map(batch).concat());
+        let [(all, exact), (few, merged)] =
+            [TopicReader::default(), TopicReader::without_indexes()].map(|mut reader| {
+                reader.read("a-0/00000000000000000000.log", &log).unwrap();
+                let logs = reader.partitions.values().flat_map(|files| files.logs.values());
+                (logs.map(|(_, places)| places.len()).sum::<usize>(), reader.finish().unwrap())
+            });
+        assert_eq!((all, few, exact.partitions[0].records), (4, 1, 8));
+        assert_eq!(merged, exact);
     }
 }

@@ -94,9 +94,9 @@ pub struct FilesReader {
 impl FilesReader {
     /// A reader without files.
     #[wasm_bindgen(constructor)]
-    #[allow(clippy::new_without_default)]
-    pub fn new() -> FilesReader {
-        FilesReader { reader: RefCell::default() }
+    pub fn new(ignores_indexes: bool) -> FilesReader {
+        let reader = if ignores_indexes { TopicReader::without_indexes() } else { TopicReader::default() };
+        FilesReader { reader: RefCell::new(reader) }
     }
 
     /// Reads one file, or the part of a .log file that begins at `from`. Throws `{ file, at, message }`.

@@ -78,7 +78,8 @@ export function restore(cluster, file, given, holdQueues, startTopics, unfinishe
       tell('checking', topic, index, 2 * count)
       // Before version 3, only a gap shows that a segment is missing.
       const isDense = partitions[0].bytes === undefined && !configs['cleanup.policy']?.includes('compact')
-      const facts = await checkFiles(files[topic], { signal, isDense }).catch((error) => {
+      const ignoresIndexes = file instanceof UnpackedSnapshot
+      const facts = await checkFiles(files[topic], { signal, isDense, ignoresIndexes }).catch((error) => {
         // A person can open the .zip, and find the file by this path.
         if (error instanceof TabmqFileError && error.coded) {
           error.message = error.coded.text = folderOf(topic) + error.message

@@ -35,6 +35,7 @@ const SEGMENT_BYTES_LEAST = 4 << 20
 const AHEAD_MS_DEFAULT = 3_600_000
 /** The largest value of a config in ms. */
 export const FOREVER = '9223372036854775807'
+const INDEX = /\/\d{20}\.(index|timeindex|txnindex)$/
 const TIMEOUT_MS = 30000
 const COMMON = { timeout: by(whole(100, DAY_MS), TIMEOUT_MS), signal: abortSignal, onProgress: func }
 const IMPORT = {
@@ -210,12 +211,13 @@ async function withClients(cluster, { timeout }, work) {
 /**
  * Checks all files before anything is created, and returns what they contain.
  * @param {Files} files
- * @param {{ signal?: AbortSignal, onProgress?: (progress: any) => void, isDense?: boolean }} options `isDense`: see `extentOf`
+ * @param {{ signal?: AbortSignal, onProgress?: (progress: any) => void, isDense?: boolean,
+ *   ignoresIndexes?: boolean }} options `isDense`: see `extentOf`. `ignoresIndexes` saves the memory for each batch.
  * @returns {Promise<Facts>}
  */
-export async function checkFiles(files, { signal, onProgress, isDense }) {
-  const entries = Object.entries(files)
-  const reader = new FilesReader()
+export async function checkFiles(files, { signal, onProgress, isDense, ignoresIndexes = false }) {
+  const entries = Object.entries(files).filter(([path]) => !(ignoresIndexes && INDEX.test(path)))
+  const reader = new FilesReader(ignoresIndexes)
   const of = sum(entries.map(([, bytes]) => bytes.length))
   const pause = breaks(signal)
   let done = 0

@@ -2,7 +2,6 @@
 import { QUEUE_LINK, TabmqOptionError, asBytes, tagOf } from '../base/index.js'
 import { openPath } from '../platform/index.js'
 import { Kafka, topicIdOf } from '../kafka/index.js'
-import { RESTORE_TOPIC } from '../files/index.js'
 import { openFolderSource } from './source-folder.js'
 import { openSnapshotSource } from './source-snapshot.js'
 
@@ -36,10 +35,7 @@ export async function openSource(from, { signal, onProgress } = {}) {
       const admin = kafka.admin({ signal })
       return call(admin).finally(() => admin.disconnect())
     }
-    const [{ clusterId }, topics] = await ask((admin) => Promise.all([admin.describeCluster(), admin.listTopics()]))
-    const warnings = stored?.warnings ?? []
-    if (topics.includes(RESTORE_TOPIC))
-      warnings.push('A restore into the source is under way or was interrupted, so its topics may be incomplete.')
+    const { clusterId } = await ask((admin) => admin.describeCluster())
     return {
       kafka,
       id: clusterId,
@@ -47,7 +43,7 @@ export async function openSource(from, { signal, onProgress } = {}) {
       isLive: !stored,
       queues: /** @type {import('../tabs/cluster-tab.js').ClusterTab} */ (from)[QUEUE_LINK]?.queues,
       description: `the running cluster ${clusterId}`,
-      warnings,
+      warnings: [],
       failed: new AbortController().signal,
       check: async () => {},
       close: async () => {},

@@ -1,16 +1,30 @@
 // A private cluster that is removed when it is closed: in a temporary folder in Node, and in memory in a page.
-import { KafkaJSNonRetriableError, TEMPORARY } from '../base/index.js'
+import { INT_MAX, KafkaJSNonRetriableError, TEMPORARY } from '../base/index.js'
 import { closingForMany, temporaryFolder } from '../platform/index.js'
 import { createCluster } from '../tabs/index.js'
 
-/** 24 days, which is about the longest timer. */
-const NEVER_MS = 2 ** 31 - 1
+/** 24 days, which is the longest timer. */
+const NEVER_MS = INT_MAX
 /** Every run must see the same records and offsets. None of these is the default of a topic's config. */
 const CONFIG = {
   'log.cleaner.enable': false,
   'log.retention.check.interval.ms': NEVER_MS,
   'offsets.retention.check.interval.ms': NEVER_MS,
   'auto.leader.rebalance.enable': false,
+}
+/** An empty cluster takes the commits and group configs of any snapshot, whatever its own brokers allowed. */
+const LENIENT = {
+  'offset.metadata.max.bytes': INT_MAX,
+  'group.consumer.min.heartbeat.interval.ms': 1,
+  'group.consumer.max.heartbeat.interval.ms': INT_MAX,
+  'group.consumer.min.session.timeout.ms': 1,
+  'group.consumer.max.session.timeout.ms': INT_MAX,
+  'group.share.min.heartbeat.interval.ms': 1,
+  'group.share.max.heartbeat.interval.ms': INT_MAX,
+  'group.share.min.session.timeout.ms': 1,
+  'group.share.max.session.timeout.ms': INT_MAX,
+  'group.share.min.record.lock.duration.ms': 1000,
+  'group.share.max.record.lock.duration.ms': 3_600_000,
 }
 
 /**
@@ -52,7 +66,7 @@ export async function openTemporaryCluster({ signal, source, onEvent } = {}) {
     const options = {
       name: 'tabmq-migrate',
       ...storage,
-      config: CONFIG,
+      config: source ? CONFIG : { ...CONFIG, ...LENIENT },
       signal: failing.signal,
       [TEMPORARY]: temporary,
     }
