@@ -13,6 +13,7 @@ mod copier;
 mod frames;
 mod host;
 pub mod indexed_db;
+mod journal;
 mod log_files;
 mod names;
 mod packed;

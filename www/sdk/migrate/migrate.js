@@ -5,6 +5,7 @@ import { asking, closingForMany } from '../platform/index.js'
 import { withAdmin } from './admins.js'
 import { joined, noFindings } from './findings.js'
 import { planGroups } from './groups.js'
+import { planJournal } from './journal/index.js'
 import { optionsOf } from './options.js'
 import { openSource } from './source.js'
 import { planTopics, selectTopics } from './topics.js'
@@ -142,7 +143,9 @@ class Migration {
       for (const name of [...names, ...others].sort())
         this.#leaveOut('topic', name, 'stays behind, because there is no Kafka target')
 
-    if (hasJournal) this.#leaveOut('journal', JOURNAL_TOPIC, 'the queues are not selected, and stay behind')
+    if (options.queues && target && !options.rabbitmq)
+      this.#steps.set('queues', await planJournal({ ...context, target, topics }))
+    else if (hasJournal) this.#leaveOut('journal', JOURNAL_TOPIC, 'the queues are not selected, and stay behind')
     // Last, so that no consumer finds its offsets while their records are missing.
     if (groups) this.#steps.set('groups', groups)
     if (target)

@@ -1,0 +1,2 @@
+// The step of a migration that moves the queues' journal to the Kafka target.
+export { planJournal } from './plan.js'

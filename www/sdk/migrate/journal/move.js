@@ -1,0 +1,195 @@
+// Gives the target's journal the state of the source's.
+//
+// 1. A marker keeps queue servers away (src/files/journal/marker.rs). Each run has its own, and deletes those of earlier
+//    runs, so a run that was only suspended notices its successor.
+// 2. The copier appends the source's records. If a live source has deleted some meanwhile, the source's next state is
+//    taken, which has them again at later offsets or no longer needs them.
+// 3. Tombstones delete the keys that only the target has, and the positions in topics are translated.
+// 4. When the states are equal and all steps of the migration are verified, the marker is deleted.
+import { journalFence, journalMarker, queuePositionRecord } from '../../tabmq.js'
+import { JOURNAL_TOPIC, KafkaJSNonRetriableError } from '../../base/index.js'
+import { asking } from '../../platform/index.js'
+import { topicIdOf } from '../../kafka/index.js'
+import { mapWithAdmins, withAdmin } from '../admins.js'
+import { readingsOf } from './queues.js'
+import { tooBusy } from './reader.js'
+import { checkTopic } from './topic.js'
+
+/** The most states of a live source that are tried. */
+const ROUNDS_MAX = 20
+/** After this many of the source's offsets, a run looks whether it still has the journal. */
+const STEP_OFFSETS = 50_000
+const RECORDS_AT_ONCE = 5000
+const AGAIN = `Delete the topic ${JOURNAL_TOPIC} on the target, and run the migration again`
+
+/**
+ * @typedef {import('./reader.js').JournalReader} JournalReader
+ * @typedef {Required<import('./reader.js').Position>} Position
+ * @typedef {Object} Parts
+ * @property {import('./queues.js').Context} context
+ * @property {JournalReader} from has the state to move
+ * @property {JournalReader} to has what the plan has seen of the target
+ * @property {Awaited<ReturnType<import('../../remote/index.js').RecordCopier['inspectShared']>>} copy
+ * @property {string} prefix begins the names of this source's markers
+ * @property {import('../../index.js').TopicSpec | undefined} spec if the target lacks the topic
+ * @property {boolean} differs false if the target has the state, though maybe other positions
+ */
+
+export class JournalMove {
+  #parts
+  /** The name of this run's marker, once it is written. @type {string | undefined} */ #marker
+  /** What the target must have. @type {Position[]} */ #positions = []
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    this.#parts = parts
+  }
+
+  async begin() {
+    if (this.#parts.differs) await this.#mark()
+  }
+
+  /** @param {import('../step.js').Watching} watching */
+  async run({ onProgress }) {
+    const { from, to, differs } = this.#parts
+    await this.begin()
+    if (differs) await this.#copy(onProgress)
+    this.#positions = await this.#translatedPositions()
+    const positions = this.#wrongPositions().map(({ queue, partition, topicId, offset }) =>
+      queuePositionRecord(queue, partition, topicId, offset),
+    )
+    if (!differs && positions.length === 0) return
+    await this.#mark()
+    await this.#readTarget()
+    await this.#send([...to.difference(from).extra.map((key) => ({ key, value: null })), ...positions])
+  }
+
+  /** The target's index was built from what its brokers have returned. */
+  async verify() {
+    if (!this.#marker) return
+    const { from, to } = this.#parts
+    await this.#readTarget()
+    const { missing, extra } = to.difference(from)
+    const count = missing + extra.length + this.#wrongPositions().length
+    if (count > 0) throw differing(count)
+  }
+
+  async finish() {
+    if (!this.#marker) return
+    await this.#readTarget()
+    await this.#send([journalMarker(this.#marker)])
+  }
+
+  async #mark() {
+    if (this.#marker) return
+    const { context, to, prefix, spec } = this.#parts
+    const planned = to.end
+    if (spec) await withAdmin(context.target, context.signal, (admin) => create(admin, spec))
+    await to.read()
+    const earlier = to.status().markers.filter(({ name }) => name.startsWith(prefix))
+    await this.#withdraw(earlier.filter(({ isValid }) => !isValid))
+    if (earlier.length === 0 && to.end !== planned) throw inUse()
+    const name = prefix + crypto.getRandomValues(new Uint32Array(2)).join('-')
+    // What an earlier run is still writing is no server's work.
+    const checkedTo = earlier.length > 0 ? Number.MAX_SAFE_INTEGER : to.end
+    await this.#send([journalFence(), journalMarker(name, checkedTo), ...earlier.map((one) => journalMarker(one.name))])
+    await to.read()
+    await this.#withdraw(to.status().markers.filter((one) => one.name === name && !one.isValid))
+    this.#marker = name
+  }
+
+  /** Gives the journal back to a server that has written just before these markers. @param {{ name: string }[]} markers */
+  async #withdraw(markers) {
+    if (markers.length === 0) return
+    // The fence tells the next run that the journal has been served.
+    await this.#send([...markers.map(({ name }) => journalMarker(name)), journalFence()])
+    throw inUse()
+  }
+
+  async #readTarget() {
+    const { to } = this.#parts
+    await to.read()
+    if (!to.status().markers.some(({ name }) => name === this.#marker))
+      throw new KafkaJSNonRetriableError(`Another run of this migration has taken over the topic ${JOURNAL_TOPIC}`)
+  }
+
+  /** @param {import('../step.js').Watching['onProgress']} onProgress */
+  async #copy(onProgress) {
+    const { context, from, to, copy } = this.#parts
+    const first = Math.max(copy.next ?? 0, from.start)
+    const tell = (/** @type {number} */ offset) =>
+      onProgress({ name: JOURNAL_TOPIC, done: Math.min(offset, from.end) - first, of: from.end - first })
+    let next = first
+    for (let round = 1; ; round++) {
+      await this.#readTarget()
+      tell(next)
+      while (next < from.end) {
+        const until = Math.min(from.end, Math.max(next, from.start) + STEP_OFFSETS)
+        await copy.run({ until, onProgress: ({ left }) => tell(until - left) })
+        next = until
+        await this.#readTarget()
+      }
+      const [{ missing }, { end }] = [to.difference(from), from]
+      if (missing === 0) return
+      if (round === ROUNDS_MAX) throw tooBusy('source')
+      await from.read()
+      if (from.end === end) throw differing(missing)
+      context.signal.throwIfAborted()
+    }
+  }
+
+  /** @returns {Promise<Position[]>} */
+  async #translatedPositions() {
+    const { context, from } = this.#parts
+    const moved = (await readingsOf(context, from)).filter(
+      ({ topic, positions }) => positions.length > 0 && context.topics.names.has(topic),
+    )
+    const ids = await mapWithAdmins(context, moved, ({ topic }, { target }) => topicIdOf(target, topic))
+    /** @type {Position[]} */ const translated = []
+    for (const [at, { topic, positions }] of moved.entries())
+      for (const { queue, partition, offset } of positions) {
+        const [found] = await context.topics.translate(topic, partition, [offset])
+        translated.push({ queue, partition, topicId: ids[at], offset: found })
+      }
+    return translated
+  }
+
+  #wrongPositions() {
+    // A cluster without topic ids gives the nil id, which the index leaves out.
+    const text = (/** @type {import('./reader.js').Position} */ { queue, partition, offset, topicId = '' }) =>
+      `${queue} ${partition} ${offset} ${/^[0-]*$/.test(topicId) ? '' : topicId}`
+    const found = new Set(this.#parts.to.positions().map(text))
+    return this.#positions.filter((position) => !found.has(text(position)))
+  }
+
+  /** @param {{ key: Uint8Array, value: Uint8Array | null }[]} records */
+  async #send(records) {
+    const { target, signal } = this.#parts.context
+    const producer = target.producer({ allowAutoTopicCreation: false })
+    try {
+      for (let at = 0; at < records.length; at += RECORDS_AT_ONCE) {
+        const messages = records.slice(at, at + RECORDS_AT_ONCE).map((record) => ({ ...record, partition: 0 }))
+        await asking(() => producer.send({ topic: JOURNAL_TOPIC, acks: -1, messages }), signal)
+      }
+    } finally {
+      await producer.disconnect({ force: true }).catch(() => {})
+    }
+  }
+}
+
+/** A policy may have left the topic with defaults that a server refuses. @param {import('../admins.js').Admin} admin @param {import('../../index.js').TopicSpec} spec */
+async function create(admin, spec) {
+  await admin.createTopics({ topics: [spec] })
+  const { error } = await checkTopic(admin, 1)
+  if (error) throw new KafkaJSNonRetriableError(error)
+}
+
+/** @param {number} count */
+const differing = (count) =>
+  new KafkaJSNonRetriableError(`The target's ${JOURNAL_TOPIC} differs from the source's in ${count} records. ${AGAIN}`)
+
+const inUse = () =>
+  new KafkaJSNonRetriableError(
+    `A queue server or another migration has begun to use ${JOURNAL_TOPIC} on the target. Its queues are unchanged. ` +
+      'Run the migration again to see what can still move.',
+  )

@@ -1,0 +1,207 @@
+// Plans the move of the queues' journal. What is left to do depends on the target's journal:
+//
+//   missing, empty, or only a server's defaults    the source's state is written
+//   has a marker of this source                    the move is resumed
+//   ends with the end of this source's move        it gets what the source has gained since
+//   was moved, and a server has started since      nothing: the source's state would bring back acknowledged messages
+//   anything else                                  a conflict
+import { JOURNAL_TOPIC } from '../../base/index.js'
+import { RecordCopier } from '../../remote/index.js'
+import { withAdmin } from '../admins.js'
+import { missingOn, permission } from '../permissions.js'
+import { JournalMove } from './move.js'
+import { itemsOf, laterMessages, offsetWarnings, onlyInMemory, readingsOf, withoutTopics } from './queues.js'
+import { JournalReader } from './reader.js'
+import { checkTopic, configsOf, hasServer, negotiateTopic, partitionsOf } from './topic.js'
+
+const OR_DELETE = 'Leave the queues out, or delete this topic on the target'
+
+/**
+ * @typedef {import('./queues.js').Context} Context
+ * @typedef {import('../step.js').Step} Step
+ * @typedef {import('../step.js').Item['action']} Action
+ */
+
+/** @param {Context} context @returns {Promise<Step>} */
+export async function planJournal(context) {
+  const step = new JournalStep(context)
+  try {
+    await step.plan()
+    return step
+  } catch (error) {
+    await step.close()
+    throw error
+  }
+}
+
+/** @implements {Step} */
+class JournalStep {
+  /** @type {Step['items']} */ items = []
+  /** @type {Step['conflicts']} */ conflicts = []
+  /** @type {Step['missingPermissions']} */ missingPermissions = []
+  /** @type {Step['leftOut']} */ leftOut = []
+  /** @type {string[]} */ warnings = []
+  #context
+  /** @type {{ close: () => unknown }[]} */ #open = []
+  /** @type {{ move: JournalMove, from: JournalReader, action: Action } | undefined} */ #work
+
+  /** @param {Context} context */
+  constructor(context) {
+    this.#context = context
+  }
+
+  async plan() {
+    const { source, target, signal, log } = this.#context
+    const from = await this.#openSource()
+    if (!from) return
+    const copier = this.#keep(new RecordCopier({ source: source.kafka, target, sourceId: source.id, signal, log }))
+    const needed = {
+      topics: { [JOURNAL_TOPIC]: ['Read', 'Write', 'DescribeConfigs'] },
+      groups: { [copier.id]: ['Read'] },
+    }
+    const missing = await missingOn(target, 'kafka', needed, signal)
+    const sourceTopicId = await source.topicId(JOURNAL_TOPIC)
+    const copy = missing.length > 0 ? undefined : await copier.inspectShared({ topic: JOURNAL_TOPIC, sourceTopicId })
+    const partitions = copy ? await withAdmin(target, signal, partitionsOf) : 0
+    const to = this.#keep(new JournalReader(target, 'target', signal))
+    if (partitions > 0) await to.read()
+    const prefix = `${source.id}.${sourceTopicId} `
+    const { markers, isUnused } = to.status()
+    const isMarked = markers.some(({ name }) => name.startsWith(prefix))
+    const hasBegun = isMarked || (copy?.next !== undefined && markers.length === 0)
+
+    await from.read(copy?.next ?? 0)
+    const lastMovedId = from.status().lastId
+    await from.read()
+    this.leftOut = await onlyInMemory(source, from)
+    const { hasOnlyDefaults, isNewer, markers: own } = from.status()
+    if (hasOnlyDefaults && own.length === 0 && !hasBegun) return
+    this.missingPermissions = missing
+    this.items = itemsOf(from.queues(), partitions > 0 ? 'reuse' : 'create')
+    if (isNewer) return this.#conflict('a newer tabmq has written it. Migrate with that version')
+    if (own.length > 0)
+      return this.#conflict('the source has only a part of it, because a migration to there has not finished')
+    if (hasBegun && !isMarked && !isUnused) {
+      this.items = itemsOf(from.queues(), 'none')
+      this.leftOut = laterMessages(from.queues(lastMovedId))
+      return void this.warnings.push(
+        'A queue server has started on the target since the queues moved, so they stay as they are',
+      )
+    }
+
+    const readings = await readingsOf(this.#context, from)
+    this.leftOut = [...this.leftOut, ...(await withoutTopics(this.#context, readings))]
+    this.warnings = offsetWarnings(from, readings)
+    const spec = await this.#planTopic(partitions, missing.length > 0)
+    if (!copy) return
+    if (partitions > 0) await this.#checkTarget(to, hasBegun)
+    if ((copy.next ?? 0) > from.end) this.#conflict(`the source has fewer records than were copied. ${OR_DELETE}`)
+    const difference = to.difference(from)
+    const differs = !hasBegun || isMarked || difference.missing + difference.extra.length > 0
+    const action = !differs ? 'none' : hasBegun ? 'resume' : this.items[0].action
+    this.items = itemsOf(from.queues(), action)
+    this.#work = {
+      move: new JournalMove({ context: this.#context, from, to, copy, prefix, spec, differs }),
+      from,
+      action,
+    }
+  }
+
+  async begin() {
+    await this.#work?.move.begin()
+  }
+
+  /** @param {import('../step.js').Watching} watching */
+  async run(watching) {
+    if (!this.#work) return
+    const { move, from, action } = this.#work
+    await move.run(watching)
+    this.items = itemsOf(from.queues(), action)
+  }
+
+  /** @param {import('../step.js').Watching} watching */
+  async verify({ onProgress }) {
+    if (!this.#work) return
+    const { move, from } = this.#work
+    onProgress({ name: JOURNAL_TOPIC, done: 0, of: 1 })
+    await move.verify()
+    onProgress({ name: JOURNAL_TOPIC, done: 1, of: 1 })
+    if (!this.#context.source.isLive) return
+    const summary = () => JSON.stringify([from.status().lastId, from.queues(), from.positions()])
+    const moved = summary()
+    await from.read()
+    if (summary() !== moved)
+      this.warnings.push(
+        "The source's queues have changed during the migration. Stop their clients and migrate again " +
+          'before you start a queue server on the target',
+      )
+  }
+
+  async finish() {
+    await this.#work?.move.finish()
+  }
+
+  async close() {
+    await Promise.allSettled(this.#open.splice(0).map(async (one) => one.close()))
+  }
+
+  /** Resolves with undefined if the source has no journal. */
+  #openSource() {
+    const { source, signal } = this.#context
+    return withAdmin(source.kafka, signal, async (admin) => {
+      // A user who may not see the topic can't move it.
+      if (!(await admin.describeTopics()).topics.some(({ name }) => name === JOURNAL_TOPIC)) return undefined
+      const kept = source.isLive ? Number((await configsOf(admin)).get('delete.retention.ms') ?? 0) : Infinity
+      return this.#keep(new JournalReader(source.kafka, 'source', signal, kept))
+    })
+  }
+
+  /** Resolves with the topic to create, if any. @param {number} partitions on the target @param {boolean} isHidden it may exist */
+  #planTopic(partitions, isHidden) {
+    const { target, signal } = this.#context
+    return withAdmin(target, signal, async (admin) => {
+      try {
+        if (isHidden && (await partitionsOf(admin).catch(() => 0)) > 0) return undefined
+        /** @type {Awaited<ReturnType<typeof negotiateTopic>>} */
+        const found = partitions > 0 ? await checkTopic(admin, partitions) : await negotiateTopic(admin)
+        if (found.error) this.#conflict(found.error)
+        for (const text of found.warnings ?? []) this.warnings.push(`On the target, ${text}`)
+        return found.spec
+      } catch (error) {
+        if (!['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED'].includes(error?.type)) throw error
+        this.missingPermissions.push(
+          permission('kafka', partitions > 0 ? 'DescribeConfigs' : 'Create', 'topic', JOURNAL_TOPIC),
+        )
+        return undefined
+      }
+    })
+  }
+
+  /** @param {JournalReader} to @param {boolean} hasBegun */
+  async #checkTarget(to, hasBegun) {
+    const { target, signal } = this.#context
+    const { isNewer, markers, hasOnlyDefaults } = to.status()
+    if (isNewer) return this.#conflict(`a newer tabmq has written the target's. ${OR_DELETE}`)
+    if (hasBegun || to.end === 0) return
+    if (markers.length > 0) return this.#conflict(`another source is being migrated into it. ${OR_DELETE}`)
+    if (!hasOnlyDefaults)
+      return this.#conflict(`the target has queues, users or other definitions of its own. ${OR_DELETE}`)
+    const isRunning = await withAdmin(target, signal, hasServer)
+    if (isRunning) this.#conflict('a queue server is running on the target. Stop it first')
+    else if (isRunning === undefined)
+      this.#conflict(
+        'a queue server may be running on the target. It has no queues: stop it, and delete this topic there',
+      )
+  }
+
+  /** @param {string} text */
+  #conflict(text) {
+    this.conflicts.push({ kind: 'journal', name: JOURNAL_TOPIC, text })
+  }
+
+  /** @template {{ close: () => unknown }} T @param {T} one */
+  #keep(one) {
+    this.#open.push(one)
+    return one
+  }
+}

@@ -1,0 +1,138 @@
+// What the plan says of the source's queues, and which of them depend on topics.
+import { JOURNAL_TOPIC } from '../../base/index.js'
+import { topicIdOf } from '../../kafka/index.js'
+import { mapWithAdmins } from '../admins.js'
+
+/**
+ * @typedef {import('./reader.js').JournalReader} JournalReader
+ * @typedef {import('./reader.js').Queue} Queue
+ * @typedef {import('../step.js').Context<import('../step.js').Kafka>} Context
+ * @typedef {import('../step.js').Omission} Omission
+ * @typedef {Object} Reading a stream or a queue with `x-kafka-topic`, whose topic exists in the source
+ * @property {Queue} queue
+ * @property {string} topic
+ * @property {import('./reader.js').Position[]} positions without those in an earlier topic of this name
+ * @property {number} unread at most this many records are not in the journal
+ * @property {boolean} startsLate true if the topic's first records are deleted
+ */
+
+/** @param {{ vhost: string, name: string }} queue */
+const nameOf = ({ vhost, name }) => (vhost === '/' ? name : `${name} (vhost ${vhost})`)
+/** @param {number} count @param {string} noun */
+const counted = (count, noun) => `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
+/** @param {Queue[]} queues */
+const messagesIn = (queues) => queues.reduce((sum, { messages }) => sum + messages, 0)
+/** @param {Error & { type?: string }} error */
+const unlessUnknown = (error) => (error.type === 'UNKNOWN_TOPIC_OR_PARTITION' ? undefined : Promise.reject(error))
+
+/** @param {Queue[]} queues @param {import('../step.js').Item['action']} action @returns {import('../step.js').Item[]} */
+export function itemsOf(queues, action) {
+  const declared = queues.filter(({ kind }) => kind !== 'exchange')
+  const counts = { queues: declared.length, messages: messagesIn(queues) }
+  // A stream's messages are counted as its topic's records.
+  const listed = queues.filter(({ kind, messages }) => kind === 'queue' || messages > 0)
+  return [
+    { kind: 'journal', name: JOURNAL_TOPIC, action, counts },
+    ...listed.map((queue) => ({
+      kind: queue.kind,
+      name: nameOf(queue),
+      action: action === 'reuse' ? 'create' : action,
+      counts: { messages: queue.messages },
+    })),
+  ]
+}
+
+/** @param {Context} context @param {JournalReader} journal @returns {Promise<Reading[]>} */
+export async function readingsOf(context, journal) {
+  /** @type {Map<number, import('./reader.js').Position[]>} */ const byQueue = new Map()
+  for (const position of journal.positions())
+    byQueue.get(position.queue)?.push(position) ?? byQueue.set(position.queue, [position])
+  const queues = journal.queues().flatMap((queue) => (queue.topic ? [{ queue, topic: queue.topic }] : []))
+  const found = await mapWithAdmins(context, queues, async ({ queue, topic }, { source }) => {
+    const id = await topicIdOf(source, topic).catch(unlessUnknown)
+    if (!id) return []
+    const offsets = await source.fetchTopicOffsets(topic)
+    const positions = (byQueue.get(queue.id) ?? []).filter(
+      ({ topicId = id, partition }) => topicId === id && partition < offsets.length,
+    )
+    const next = new Map(positions.map(({ partition, offset }) => [partition, offset]))
+    let unread = 0
+    for (const { partition, low, high } of offsets)
+      unread += Math.max(0, Number(high) - Math.max(Number(low), next.get(partition) ?? 0))
+    return [{ queue, topic, positions, unread, startsLate: offsets.some(({ low }) => low !== '0') }]
+  })
+  return found.flat()
+}
+
+/** The queues whose topics stay behind. @param {Context} context @param {Reading[]} readings @returns {Promise<Omission[]>} */
+export function withoutTopics(context, readings) {
+  const left = readings.filter(({ topic }) => !context.topics.names.has(topic))
+  return mapWithAdmins(context, left, async ({ queue, topic, positions, unread }, { target }) => {
+    // A topic that the user may not see can exist, too.
+    const isHidden = (/** @type {{ type?: string }} */ error) => error.type !== 'UNKNOWN_TOPIC_OR_PARTITION'
+    const repeats = positions.length > 0 && (await topicIdOf(target, topic).then(Boolean, isHidden))
+    const lost = unread > 0 ? `, so up to ${counted(unread, 'waiting message')} would stay behind` : ''
+    const again = repeats
+      ? ". The queue would read the target's topic from its start, and may repeat acknowledged work"
+      : ''
+    const text = `its topic '${topic}' is not selected${lost}${again}`
+    return { kind: queue.kind, name: nameOf(queue), text, losesMessages: unread > 0 || repeats }
+  })
+}
+
+/** Nothing in the journal but positions names an offset, unless a user has put one there. @param {JournalReader} journal @param {Reading[]} readings */
+export function offsetWarnings(journal, readings) {
+  const streams = readings.filter(({ queue, startsLate }) => queue.kind === 'stream' && startsLate)
+  return [
+    ...streams.map(
+      ({ queue }) =>
+        `The messages of stream '${nameOf(queue)}' get other offsets. Consumers that have stored an x-stream-offset need a new one`,
+    ),
+    ...journal
+      .shovelsWithOffsets()
+      .map(
+        (shovel) =>
+          `Shovel '${nameOf(shovel)}' begins at a numbered x-stream-offset, which may be another message on the target`,
+      ),
+  ]
+}
+
+/** The messages that the source has gained since the target's queues were first served. @param {Queue[]} gained @returns {Omission[]} */
+export function laterMessages(gained) {
+  return gained
+    .filter(({ messages }) => messages > 0)
+    .map((queue) => ({
+      kind: queue.kind,
+      name: nameOf(queue),
+      text: `has gained ${counted(queue.messages, 'message')} that can't follow, because a queue server has started on the target since the queues moved`,
+      losesMessages: true,
+    }))
+}
+
+/**
+ * What only the memory of a running server has. The numbers are known if this process has its queues open, and they are quiet.
+ * @param {Pick<import('../source.js').OpenSource, 'isLive' | 'queues'>} source @param {JournalReader} journal @returns {Promise<Omission[]>}
+ */
+export async function onlyInMemory(source, journal) {
+  if (!source.isLive) return []
+  const { end } = journal
+  const answer = await source.queues?.api('GET', '/api/queues').catch(() => undefined)
+  if (answer?.status === 200) await journal.read()
+  if (answer?.status !== 200 || journal.end !== end) {
+    const text =
+      "transient messages and non-durable queues are only in the memory of the source's queue server, and stay behind"
+    return [{ kind: 'journal', name: JOURNAL_TOPIC, text, losesMessages: false }]
+  }
+  const key = (/** @type {{ vhost: string, name: string }} */ { vhost, name }) => JSON.stringify([vhost, name])
+  const stored = new Map(journal.queues().flatMap((one) => (one.kind === 'queue' ? [[key(one), one.messages]] : [])))
+  const queues = /** @type {{ vhost: string, name: string, type: string, messages: number }[]} */ (answer.body)
+  return queues.flatMap((queue) => {
+    const isDurable = stored.has(key(queue))
+    const lost = queue.messages - (stored.get(key(queue)) ?? 0)
+    if (queue.type === 'stream' || (isDurable && lost <= 0)) return []
+    const text = isDurable
+      ? `${counted(lost, 'transient message')} would stay behind`
+      : `is not durable, and stays behind with ${counted(lost, 'message')}`
+    return [{ kind: 'queue', name: nameOf(queue), text, losesMessages: lost > 0 }]
+  })
+}

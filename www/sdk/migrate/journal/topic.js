@@ -1,0 +1,76 @@
+// The journal's topic on the target. src/files/journal/topic.rs defines its configs, for the queue server too.
+import { JournalNegotiation, checkJournalTopic } from '../../tabmq.js'
+import { ConfigResourceTypes, JOURNAL_TOPIC } from '../../base/index.js'
+
+/** The errors for a config or a replication factor that a cluster does not know or allow. */
+const REFUSALS = ['POLICY_VIOLATION', 'INVALID_CONFIG', 'INVALID_REQUEST', 'INVALID_REPLICATION_FACTOR']
+/** The group of the servers with `--journal`, and the transactional id of all servers. */
+const SERVERS = 'tabmq-queues'
+/** A server that is no member of the group has this transaction timeout (src/queue-server/journal/identity.rs). */
+const OUTSIDER_TIMEOUT_MS = 1000
+
+/**
+ * @typedef {import('../admins.js').Admin} Admin
+ * @typedef {{ error?: string, warnings?: string[] }} Verdict
+ */
+
+/** The number of the journal's partitions, or 0 if the cluster has none. @param {Admin} admin */
+export async function partitionsOf(admin) {
+  try {
+    return (await admin.fetchTopicMetadata({ topics: [JOURNAL_TOPIC] })).topics[0].partitions.length
+  } catch (error) {
+    if (error?.type === 'UNKNOWN_TOPIC_OR_PARTITION') return 0
+    throw error
+  }
+}
+
+/** The configs in effect. @param {Admin} admin @returns {Promise<Map<string, string>>} */
+export async function configsOf(admin) {
+  const { resources } = await admin.describeConfigs({
+    resources: [{ type: ConfigResourceTypes.TOPIC, name: JOURNAL_TOPIC }],
+  })
+  const known = resources[0].configEntries.filter(({ configValue }) => configValue !== null)
+  return new Map(known.map(({ configName, configValue }) => [configName, String(configValue)]))
+}
+
+/** What a queue server would say of the topic. @param {Admin} admin @param {number} partitions @returns {Promise<Verdict>} */
+export async function checkTopic(admin, partitions) {
+  const configs = await configsOf(admin)
+  return checkJournalTopic(partitions, [...configs.keys()], [...configs.values()])
+}
+
+/**
+ * Finds the form in which a queue server would create the topic. Only validates.
+ * @param {Admin} admin @returns {Promise<Verdict & { spec?: import('../../index.js').TopicSpec }>}
+ */
+export async function negotiateTopic(admin) {
+  const negotiation = new JournalNegotiation((await admin.describeCluster()).brokers.length)
+  try {
+    for (;;) {
+      const spec = { topic: JOURNAL_TOPIC, numPartitions: 1, ...negotiation.attempt() }
+      const refusal = await admin.createTopics({ topics: [spec], validateOnly: true }).then(
+        () => undefined,
+        (error) => (REFUSALS.includes(error?.type) ? String(error.message) : Promise.reject(error)),
+      )
+      const error = refusal === undefined ? undefined : negotiation.refused(refusal)
+      if (error !== undefined) return { error: `The target refuses to create this topic: ${error}` }
+      const warnings = refusal === undefined && negotiation.accepted()
+      if (warnings) return { spec, warnings }
+    }
+  } finally {
+    negotiation.free()
+  }
+}
+
+/** Whether a queue server runs on a cluster that has had one. Undefined if the cluster can't tell. @param {Admin} admin */
+export async function hasServer(admin) {
+  try {
+    const { groups } = await admin.describeGroups([SERVERS])
+    if (groups[0].members.length > 0) return true
+    const { transactions } = await admin.describeTransactions([SERVERS])
+    return transactions[0].transactionTimeoutMs === OUTSIDER_TIMEOUT_MS ? undefined : false
+  } catch (error) {
+    if (error?.retriable || error?.name === 'AbortError') throw error
+    return error?.type === 'TRANSACTIONAL_ID_NOT_FOUND' ? false : undefined
+  }
+}
