@@ -1,10 +1,9 @@
 // The clients that all topics of a migration share, and the limit on their work in flight.
-import { asking } from '../../platform/index.js'
+import { asking, closingForMany } from '../../platform/index.js'
 import { Kafka, topicIdOf } from '../../kafka/index.js'
 import { Checkpoints } from './checkpoints.js'
+import { PATIENCE_MS } from './chunks.js'
 
-/** A read or a write fails after this time without progress, in ms. */
-const PATIENCE_MS = 120_000
 /** The most partitions that are read at the same time. Each holds a few chunks in memory. */
 const PARTITIONS_MAX = 6
 /** A partition counts once for each this many bytes that its batches may have. */
@@ -21,7 +20,7 @@ const BYTES_PER_SHARE = 2 << 20
 
 export class Clients {
   #parts
-  #closing = new AbortController()
+  #closing = closingForMany()
   /** @type {(() => Promise<void>)[]} */ #closers = []
   /** @type {Promise<number> | undefined} */ #producerId
   #freeShares = PARTITIONS_MAX

@@ -8,6 +8,7 @@ const NAMES = [
   'message.timestamp.type',
   'retention.bytes',
   'retention.ms',
+  'segment.bytes',
 ]
 /** For a broker that does not tell its limit. */
 const BATCH_BYTES = 1_000_000
@@ -46,7 +47,11 @@ export async function configsOf(admin, name) {
 
 /** @param {Configs} target @returns {import('./chunks.js').Packing} */
 export const packingOf = (target) => ({
-  batchBytesMax: Number(target['max.message.bytes'] ?? BATCH_BYTES),
+  // A batch must also fit into one segment.
+  batchBytesMax: Math.min(
+    Number(target['max.message.bytes'] ?? BATCH_BYTES),
+    Number(target['segment.bytes'] ?? Infinity),
+  ),
   codec: CODECS[target['compression.type'] ?? ''],
 })
 
