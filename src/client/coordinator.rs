@@ -4,10 +4,10 @@
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::BrokerId;
 use tabmq_protocol::messages::{self, FindCoordinatorRequest};
-use tabmq_protocol::{ApiKey, Request, Response, StrBytes};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-use super::NetError;
 use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, TransactionProtocol};
+use super::{ClientError, NetError, Resource};
 
 /// Up to this version FindCoordinator names a single key.
 const FIND_VERSION_MAX: i16 = 3;
@@ -92,6 +92,14 @@ impl Coordinator {
         messages::GroupId(self.key.clone())
     }
 
+    /// Names the group or the transactional id in an error.
+    pub fn name_in(&self, error: ClientError) -> ClientError {
+        error.about(match self.key_type {
+            KeyType::Group => Resource::Group(self.key.to_string()),
+            KeyType::Transaction => Resource::TransactionalId(self.key.to_string()),
+        })
+    }
+
     /// True if it is known which broker it is.
     pub fn is_known(&self) -> bool {
         self.broker.is_some()
@@ -113,12 +121,22 @@ impl Coordinator {
         self.finding == Some(tag)
     }
 
-    /// Takes the response to `find`.
-    pub fn on_response(&mut self, now: Instant, net: &mut Net, tag: Tag, result: Result<Response, NetError>) {
-        if self.finding.take_if(|finding| *finding == tag).is_none() {
-            return;
-        }
+    /// Takes the response to `find`. Returns an error that another attempt would get, too.
+    pub fn on_response(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        result: Result<Response, NetError>,
+    ) -> Option<ClientError> {
+        self.finding.take_if(|finding| *finding == tag)?;
         self.salt = net.salt();
+        let fatal = match &result {
+            Ok(Response::FindCoordinator(body)) => ErrorCode::try_from_code(body.error_code)
+                .filter(|error| !error.is_retriable())
+                .map(|error| ClientError::protocol(error, body.error_message.as_deref()).to(tag.api)),
+            _ => net.fatal(&result),
+        };
         match result {
             Ok(Response::FindCoordinator(body)) if body.error_code == 0 => {
                 self.found(net, BrokerId(body.node_id.0), &body.host, body.port as u16);
@@ -129,6 +147,7 @@ impl Coordinator {
             }
             _ => self.find_at = Some(self.backoff.failed(now, Pace::LOOKUP, self.salt).max(now + TOPIC_MADE)),
         }
+        fatal.map(|error| self.name_in(error))
     }
 
     /// This broker is the coordinator.

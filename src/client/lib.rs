@@ -14,6 +14,7 @@ mod closing;
 mod consumer;
 mod coordinator;
 mod copier;
+mod error;
 mod fetcher;
 mod membership;
 pub mod net;
@@ -26,20 +27,17 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use tabmq_base::coded;
-use tabmq_base::coded::Coded;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::topic_name_fault;
-use tabmq_protocol::{ApiKey, ErrorCode};
 
 pub use admin::{
     Admin, AdminCall, AdminReply, ConfigChange, HangingTransaction, NewPartitions, NewReplicas, NewTopic,
-    Resource, TransactionFilter,
+    TransactionFilter,
 };
 pub use assignor::{Assignor, Strategy};
 pub use broker_watch::BrokerWatch;
 pub use consumer::{Consumer, ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply, GroupProtocol};
 pub use copier::{BatchCall, BatchClient, BatchReply, Copier, CopierCall, CopierReply, ReadBatches, Writes};
+pub use error::{ClientError, FailureKind, Resource};
 pub use fetcher::{EARLIEST, FetchedBatch, LATEST};
 pub use net::{ConnId, NetError, NetOutput, PartitionMeta};
 pub use partitioner::{Partitioner, murmur2, partition_of_key};
@@ -112,119 +110,6 @@ pub trait Client {
     }
     /// The next output; after `Wait` there are no more.
     fn poll_output(&mut self) -> ClientOutput<Self::Reply, Self::Event>;
-}
-
-/// The kind of a failure.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum FailureKind {
-    /// A broker answered with one of Kafka's error codes.
-    Protocol(ErrorCode),
-    /// The call's deadline passed without a response. The call may have taken effect.
-    Timeout,
-    /// The call's deadline passed before any broker could be reached.
-    Connection,
-    /// The client was closed.
-    Closed,
-    /// The call is invalid.
-    Invalid,
-    /// The broker is too old for the call. The message says what it needs.
-    Unsupported,
-}
-
-/// The failure of a call.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ClientError {
-    /// Its kind.
-    pub kind: FailureKind,
-    /// A message for people.
-    pub message: String,
-    /// The topic concerned.
-    pub topic: Option<String>,
-    /// The partition concerned.
-    pub partition: Option<i32>,
-    /// The errors of other topics of the same call, when topics are created.
-    pub others: Vec<ClientError>,
-    /// The code of `message`, if there is one beside Kafka's. See [`ClientError::coded`].
-    pub own_code: Option<Box<Coded>>,
-}
-
-impl ClientError {
-    /// A failure of this kind, with a message for the user.
-    pub fn new(kind: FailureKind, message: impl Into<String>) -> Self {
-        Self {
-            kind,
-            message: message.into(),
-            topic: None,
-            partition: None,
-            others: Vec::new(),
-            own_code: None,
-        }
-    }
-
-    fn of(kind: FailureKind, coded: Coded) -> Self {
-        Self { own_code: Some(Box::new(coded.clone())), ..Self::new(kind, coded.text) }
-    }
-
-    /// The failure as a code with values. A broker's error has Kafka's name as its code, unless the client knows more.
-    pub fn coded(&self) -> Coded {
-        let mut coded = match (&self.own_code, self.kind) {
-            (Some(coded), _) => Coded::clone(coded),
-            (None, FailureKind::Protocol(error)) => Coded { text: self.message.clone(), ..error.coded() },
-            (None, _) => Coded::other(&self.message),
-        };
-        coded.values.extend(self.topic.clone().map(|topic| ("topic", topic)));
-        coded.values.extend(self.partition.map(|partition| ("partition", partition.to_string())));
-        coded
-    }
-
-    fn protocol(error: ErrorCode, message: Option<&str>) -> Self {
-        let name = tabmq_protocol::error::wire_name(error);
-        Self::new(FailureKind::Protocol(error), message.map_or(name, ToOwned::to_owned))
-    }
-
-    /// A broker's error to a request of this API. UNSUPPORTED_VERSION says what the cluster needs.
-    fn refusal(error: ErrorCode, api: ApiKey) -> Self {
-        Self::protocol(error, (error == ErrorCode::UnsupportedVersion).then(|| net::lack(api)).as_deref())
-    }
-
-    fn at(mut self, topic: &str, partition: Option<i32>) -> Self {
-        if self.kind == FailureKind::Protocol(ErrorCode::InvalidTopicException) {
-            self.own_code = topic_name_fault(topic).map(Box::new);
-        }
-        self.topic = Some(topic.to_owned());
-        self.partition = partition;
-        self
-    }
-
-    /// True if the same call may succeed later.
-    pub fn retriable(&self) -> bool {
-        match self.kind {
-            FailureKind::Protocol(error) => error.is_retriable(),
-            FailureKind::Timeout | FailureKind::Connection => true,
-            FailureKind::Closed | FailureKind::Invalid | FailureKind::Unsupported => false,
-        }
-    }
-}
-
-impl From<&NetError> for ClientError {
-    fn from(error: &NetError) -> Self {
-        match error {
-            NetError::Unreachable => {
-                Self::of(FailureKind::Connection, coded!("brokerAway", "The broker could not be reached."))
-            }
-            NetError::Disconnected => {
-                Self::of(FailureKind::Connection, coded!("connectionLost", "The connection was lost."))
-            }
-            NetError::TimedOut => {
-                Self::of(FailureKind::Timeout, coded!("unanswered", "The broker did not answer in time."))
-            }
-            NetError::Undecodable => Self::of(
-                FailureKind::Connection,
-                coded!("undecodable", "The broker's answer could not be read."),
-            ),
-            NetError::Unsupported(api) => Self::new(FailureKind::Unsupported, net::lack(*api)),
-        }
-    }
 }
 
 /// The outputs of a client other than operations on connections.

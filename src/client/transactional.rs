@@ -7,8 +7,8 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response};
 
-use super::net::TransactionProtocol;
-use super::{NetError, wire_topic};
+use super::net::{Net, TransactionProtocol};
+use super::{ClientError, NetError, wire_topic};
 
 /// Who sends a request. Id and epoch are -1 until it has any.
 pub struct Writer {
@@ -67,6 +67,33 @@ pub fn version_max(protocol: TransactionProtocol, api: ApiKey) -> i16 {
         ApiKey::AddOffsetsToTxn => 4,
         _ => protocol.version_max(api),
     }
+}
+
+/// As `error_of`, for the user: with the topic that was denied, or the version that is missing.
+pub fn failure_of(net: &Net, api: ApiKey, result: &Result<Response, NetError>) -> Option<ClientError> {
+    let error = error_of(result)?;
+    let denied = ErrorCode::TopicAuthorizationFailed.code();
+    let topic = match result {
+        Err(NetError::Unsupported(_)) => {
+            return Some(ClientError::protocol(error, Some(&net.why_unsupported(api))));
+        }
+        Ok(Response::AddPartitionsToTxn(body)) => body
+            .results_by_topic_v3_and_below
+            .iter()
+            .find(|topic| topic.results_by_partition.iter().any(|one| one.partition_error_code == denied))
+            .map(|topic| topic.name.as_str()),
+        Ok(Response::TxnOffsetCommit(body)) => body
+            .topics
+            .iter()
+            .find(|topic| topic.partitions.iter().any(|one| one.error_code == denied))
+            .map(|topic| topic.name.as_str()),
+        _ => None,
+    };
+    let failure = ClientError::protocol(error, None).to(api);
+    Some(match topic {
+        Some(topic) => failure.at(topic, None),
+        None => failure,
+    })
 }
 
 /// The error of such a request. Of several, one that a retry does not help.

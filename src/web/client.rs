@@ -604,6 +604,12 @@ impl ConsumerHost {
         self.engine.machine.borrow().position(&tp).map(|offset| offset as f64)
     }
 
+    /// The name of the error that the consumer is retrying.
+    #[wasm_bindgen(js_name = lastError)]
+    pub fn last_error(&self) -> Option<String> {
+        self.engine.machine.borrow().last_error().map(wire_name)
+    }
+
     /// True if the partition is paused.
     #[wasm_bindgen(js_name = isPaused)]
     pub fn is_paused(&self, topic: &str, partition: i32) -> bool {

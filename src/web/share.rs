@@ -79,6 +79,12 @@ impl ShareConsumerHost {
         self.engine.machine.borrow().waiting()
     }
 
+    /// The name of the error that the consumer is retrying.
+    #[wasm_bindgen(js_name = lastError)]
+    pub fn last_error(&self) -> Option<String> {
+        self.engine.machine.borrow().last_error().map(tabmq_protocol::error::wire_name)
+    }
+
     /// See `ShareConsumer::is_locked`.
     #[wasm_bindgen(js_name = isLocked)]
     pub fn is_locked(&self, delivery: f64) -> bool {

@@ -9,10 +9,10 @@ use tabmq_protocol::consumer_protocol::{
     decode_assignment, decode_subscription, encode_assignment, encode_subscription,
 };
 use tabmq_protocol::error::wire_name;
-use tabmq_protocol::{ErrorCode, Response, StrBytes, messages};
+use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes, messages};
 
 use super::super::net::Net;
-use super::super::{ClientError, FailureKind};
+use super::super::{ClientError, FailureKind, NetError, Resource};
 use super::calls::{
     AdminCall, AdminReply, BrokerDescription, CommittedPartition, CommittedTopic, ConfigDescription,
     ConfigSynonym, ConfigValue, Election, GroupDescription, ListedTransaction, MemberDescription,
@@ -29,6 +29,23 @@ fn check(code: i16, message: Option<&StrBytes>, topic: Option<&str>) -> Result<(
             let error = ClientError::protocol(error, message.map(|message| message.as_str()));
             Err(topic.map_or(error.clone(), |topic| error.at(topic, None)))
         }
+    }
+}
+
+/// As `check`, for the configs of a resource of this type.
+fn check_configs(code: i16, message: Option<&StrBytes>, kind: i8, name: &str) -> Result<(), ClientError> {
+    check(code, message, None).map_err(|error| match (kind, error.code()) {
+        (2, _) => error.about(Resource::Topic(name.to_owned())),
+        (32, Some(ErrorCode::GroupAuthorizationFailed)) => error.about(Resource::Group(name.to_owned())),
+        _ => error,
+    })
+}
+
+/// As `check`, for a request that asks whether a group is of a newer type.
+fn check_newer_group(code: i16, message: Option<&StrBytes>) -> Result<(), ClientError> {
+    match ErrorCode::try_from_code(code) {
+        Some(ErrorCode::GroupIdNotFound | ErrorCode::UnsupportedVersion) => Ok(()),
+        _ => check(code, message, None),
     }
 }
 
@@ -66,8 +83,23 @@ pub(super) fn conclude(
                 }
             }
             Response::IncrementalAlterConfigs(body) => {
-                for resource in &body.responses {
-                    check(resource.error_code, resource.error_message.as_ref(), None)?;
+                for one in &body.responses {
+                    check_configs(
+                        one.error_code,
+                        one.error_message.as_ref(),
+                        one.resource_type,
+                        &one.resource_name,
+                    )?;
+                }
+            }
+            Response::AlterConfigs(body) => {
+                for one in &body.responses {
+                    check_configs(
+                        one.error_code,
+                        one.error_message.as_ref(),
+                        one.resource_type,
+                        &one.resource_name,
+                    )?;
                 }
             }
             Response::AlterPartitionReassignments(body) => {
@@ -97,6 +129,18 @@ pub(super) fn conclude(
                 ));
             }
             Response::UnregisterBroker(body) => check(body.error_code, body.error_message.as_ref(), None)?,
+            Response::Metadata(body) if matches!(call, AdminCall::DescribeCluster) => {
+                let brokers = body.brokers.iter().map(|broker| BrokerDescription {
+                    node_id: broker.node_id.0,
+                    host: broker.host.to_string(),
+                    port: broker.port,
+                });
+                return Ok(AdminReply::Cluster {
+                    brokers: brokers.collect(),
+                    controller: known(body.controller_id.0),
+                    cluster_id: body.cluster_id.as_ref().map(ToString::to_string).unwrap_or_default(),
+                });
+            }
             Response::Metadata(body) => return topics_of(body).map(AdminReply::Topics),
             Response::ListOffsets(body) => {
                 for topic in &body.topics {
@@ -133,7 +177,8 @@ pub(super) fn conclude(
                 for topic in &group.topics {
                     let mut partitions = Vec::new();
                     for partition in &topic.partitions {
-                        check(partition.error_code, None, Some(topic.topic_name.as_str()))?;
+                        let name = Some(topic.topic_name.as_str());
+                        check(partition.error_code, partition.error_message.as_ref(), name)?;
                         partitions.push(CommittedPartition {
                             partition: partition.partition_index,
                             offset: partition.start_offset.to_string(),
@@ -149,7 +194,8 @@ pub(super) fn conclude(
                 check(body.error_code, body.error_message.as_ref(), None)?;
                 for topic in &body.responses {
                     for partition in &topic.partitions {
-                        check(partition.error_code, None, Some(topic.topic_name.as_str()))?;
+                        let name = Some(topic.topic_name.as_str());
+                        check(partition.error_code, partition.error_message.as_ref(), name)?;
                     }
                 }
             }
@@ -205,7 +251,8 @@ pub(super) fn conclude(
             Response::DescribeConfigs(body) => {
                 let mut all = Vec::new();
                 for result in &body.results {
-                    check(result.error_code, result.error_message.as_ref(), None)?;
+                    let (kind, name) = (result.resource_type, &result.resource_name);
+                    check_configs(result.error_code, result.error_message.as_ref(), kind, name)?;
                     let entries = result.configs.iter().map(|config| ConfigValue {
                         config_name: config.name.to_string(),
                         config_value: config.value.as_ref().map(|value| value.to_string()),
@@ -223,7 +270,14 @@ pub(super) fn conclude(
                         config_entries: entries.collect(),
                     });
                 }
-                return Ok(AdminReply::Configs(all));
+                match call {
+                    AdminCall::DescribeConfigs(_) => return Ok(AdminReply::Configs(all)),
+                    // The fallback to AlterConfigs would have lost a config.
+                    _ if queue.is_empty() => {
+                        return Err(net.failure(&NetError::Unsupported(ApiKey::IncrementalAlterConfigs)));
+                    }
+                    _ => {}
+                }
             }
             Response::ListConfigResources(body) => {
                 check(body.error_code, None, None)?;
@@ -246,18 +300,24 @@ pub(super) fn conclude(
             Response::DescribeGroups(body) => {
                 for group in &body.groups {
                     if group.error_code != ErrorCode::GroupIdNotFound.code() {
-                        check(group.error_code, None, None)?;
+                        check(group.error_code, group.error_message.as_ref(), None)?;
                     }
                     groups.push(described(group));
                 }
             }
             Response::ConsumerGroupDescribe(body) => {
+                body.groups
+                    .iter()
+                    .try_for_each(|one| check_newer_group(one.error_code, one.error_message.as_ref()))?;
                 for group in body.groups.iter().filter(|group| group.error_code == 0) {
                     groups.retain(|known| known.group_id != group.group_id.as_str());
                     groups.push(described_consumers(group));
                 }
             }
             Response::ShareGroupDescribe(body) => {
+                body.groups
+                    .iter()
+                    .try_for_each(|one| check_newer_group(one.error_code, one.error_message.as_ref()))?;
                 for group in body.groups.iter().filter(|group| group.error_code == 0) {
                     groups.retain(|known| known.group_id != group.group_id.as_str());
                     groups.push(described_sharers(group));

@@ -2,6 +2,7 @@
 
 mod answers;
 mod calls;
+mod fallback;
 mod permissions;
 mod requests;
 
@@ -12,16 +13,15 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, TopicName};
 use tabmq_protocol::messages::FindCoordinatorRequest;
-use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, lack};
+use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag};
 use super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError, Outbox,
-    not_before,
+    Resource, not_before,
 };
 use answers::conclude;
 pub use calls::*;
-pub use permissions::Resource;
 use requests::{follow_up, request, version_max};
 
 /// A broker may replay a new topic's records a little after the controller.
@@ -55,25 +55,40 @@ struct Task {
     /// The broker for the next attempt, after another one has refused a call that is not its own.
     redirect: Option<BrokerId>,
     last_error: Option<ClientError>,
-    /// True if the task asks for the permissions on the resource that `call` describes.
-    is_probe: bool,
+    form: Form,
+}
+
+/// How a task carries out its call.
+#[derive(Debug, Clone)]
+enum Form {
+    Usual,
+    /// It begins with another call, because its own has failed with this error.
+    Fallback(Box<(AdminCall, ClientError)>),
+    /// It asks for the permissions on the resource that the call describes.
+    Probe,
 }
 
 impl Task {
+    fn is_probe(&self) -> bool {
+        matches!(self.form, Form::Probe)
+    }
+
     fn target(&self) -> Target {
         match (self.redirect, &self.call) {
             (Some(broker), _) => Target::Broker(broker),
-            (None, AdminCall::DescribeTransaction(_)) if self.is_probe => Target::Any,
+            (None, AdminCall::DescribeTransaction(_)) if self.is_probe() => Target::Any,
             (None, call) => target(call),
         }
     }
 
     /// The request to a broker that leads these partitions, and its newest version to use.
     fn request(&self, partitions: Option<&[i32]>) -> (Request, i16) {
-        match self.is_probe {
-            true => permissions::probe(&self.call),
-            false => (request(&self.call, partitions), version_max(&self.call)),
-        }
+        let call = match &self.form {
+            Form::Usual => &self.call,
+            Form::Fallback(instead) => &instead.0,
+            Form::Probe => return permissions::probe(&self.call),
+        };
+        (request(call, partitions), version_max(call))
     }
 }
 
@@ -183,7 +198,7 @@ impl Admin {
     pub fn authorized_operations(&mut self, now: Instant, id: CallId, resource: Resource) {
         self.take(now, ClientInput::Call(id, resource.into_call()));
         if let Some(task) = self.tasks.get_mut(&id) {
-            task.is_probe = true;
+            task.form = Form::Probe;
         }
     }
 
@@ -221,7 +236,7 @@ impl Admin {
             coordinator: None,
             redirect: None,
             last_error: None,
-            is_probe: false,
+            form: Form::Usual,
         };
         self.tasks.insert(id, task);
     }
@@ -267,7 +282,7 @@ impl Admin {
                         task.deadline = now;
                     }
                     self.net.refresh_soon(now);
-                    task.last_error = Some(ClientError::protocol(error, None).at(&topic, None));
+                    task.last_error = Some(error_now.to(ApiKey::Metadata).at(&topic, None));
                     return;
                 }
                 let mut leaders: SortedMap<BrokerId, Vec<i32>> = SortedMap::new();
@@ -312,10 +327,13 @@ impl Admin {
                         task.coordinator = Some(coordinator);
                         task.try_at = Some(now);
                     }
-                    Some(error) => return self.failed(now, id, task, ClientError::protocol(error, None)),
+                    Some(error) => {
+                        let error = ClientError::protocol(error, body.error_message.as_deref());
+                        return self.failed(now, id, task, error.to(tag.api));
+                    }
                 }
             }
-            (_, Ok(response)) if task.is_probe => {
+            (_, Ok(response)) if task.is_probe() => {
                 return match permissions::operations(&response) {
                     Ok(reply) => self.out.reply(id, Ok(reply)),
                     Err(error) => self.failed(now, id, task, error),
@@ -323,9 +341,16 @@ impl Admin {
             }
             (_, Ok(response)) => {
                 task.gathered.push(response);
-                if let (Some(body), Some(coordinator)) = (follow_up(&task.gathered), task.coordinator) {
+                let next =
+                    follow_up(&task.gathered).or_else(|| fallback::follow_up(&task.call, &task.gathered));
+                if let Some(body) = next {
                     let timeout = task.deadline.since(now).min(self.request_timeout);
-                    let tag = self.net.send(now, coordinator, Lane::Meta, body, i16::MAX, timeout);
+                    let tag = match task.coordinator {
+                        Some(coordinator) => {
+                            self.net.send(now, coordinator, Lane::Meta, body, i16::MAX, timeout)
+                        }
+                        None => self.net.send_to_any(now, body, i16::MAX, timeout),
+                    };
                     task.waiting.insert(tag, Step::Ask);
                 }
                 if task.waiting.is_empty() {
@@ -339,8 +364,9 @@ impl Admin {
                 return self.conclude(now, id, task);
             }
             (step, Err(error)) => {
-                task.unknown |= step == Some(Step::Ask) && error != NetError::Unreachable;
-                let error = ClientError::from(&error);
+                let is_unsent = matches!(error, NetError::Unreachable | NetError::Unsupported(_));
+                task.unknown |= step == Some(Step::Ask) && !is_unsent;
+                let error = self.net.failure(&error);
                 return self.failed(now, id, task, error);
             }
         }
@@ -358,7 +384,10 @@ impl Admin {
                 self.forget_topic_of(&task.call);
                 self.out.reply(id, Ok(reply));
             }
-            Err(error) => self.failed(now, id, task, error),
+            Err(error) => {
+                let api = task.gathered.last().map_or(ApiKey::Metadata, Response::key);
+                self.failed(now, id, task, error.to(api));
+            }
         }
     }
 
@@ -371,17 +400,35 @@ impl Admin {
 
     /// Repeats the call if the error is retriable and there is time left.
     fn failed(&mut self, now: Instant, id: CallId, mut task: Task, mut error: ClientError) {
-        if let Some(reply) = permissions::operations_after(&error).filter(|_| task.is_probe) {
+        if let Some(reply) = permissions::operations_after(&error).filter(|_| task.is_probe()) {
             return self.out.reply(id, Ok(reply));
+        }
+        match &task.form {
+            Form::Usual => {
+                if let Some(call) = fallback::instead(&task.call, &error) {
+                    (task.form, task.try_at) = (Form::Fallback(Box::new((call, error))), Some(now));
+                    self.tasks.insert(id, task);
+                    return;
+                }
+            }
+            // The user knows the call by its own API.
+            Form::Fallback(instead) if error.kind == FailureKind::Unsupported => error = instead.1.clone(),
+            _ => {}
         }
         task.redirect = self.redirect(&task, &error);
         if (!error.retriable() && task.redirect.is_none()) || given_at_once(&task, now, &error) {
-            if error.kind == FailureKind::Protocol(ErrorCode::UnsupportedVersion) {
-                error.message = lack(request(&task.call, None).key());
-            }
             if let Some(coded) = config_refusal(&task.call, &error.message) {
                 error.own_code = Some(Box::new(coded));
             }
+            error = match (error.code(), target(&task.call)) {
+                (Some(ErrorCode::GroupAuthorizationFailed), Target::Coordinator(KeyType::Group, group)) => {
+                    error.about(Resource::Group(group))
+                }
+                (_, Target::Coordinator(KeyType::Transaction, id)) => {
+                    error.about(Resource::TransactionalId(id))
+                }
+                _ => error,
+            };
             self.forget_topic_of(&task.call);
             return self.out.reply(id, Err(error));
         }

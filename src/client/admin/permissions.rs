@@ -3,7 +3,7 @@
 use tabmq_protocol::messages::{DescribeClusterRequest, EndTxnRequest, ProducerId};
 use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
-use super::super::{ClientError, FailureKind};
+use super::super::{ClientError, FailureKind, Resource};
 use super::calls::{AdminCall, AdminReply};
 use super::requests::request;
 
@@ -21,20 +21,6 @@ const OPERATIONS: [&str; 10] = [
     "IdempotentWrite",
 ];
 const FIRST_CODE: usize = 3;
-
-/// What an ACL applies to.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Resource {
-    /// A topic.
-    Topic(String),
-    /// A group.
-    Group(String),
-    /// A transactional id.
-    TransactionalId(String),
-    /// The cluster.
-    Cluster,
-}
 
 impl Resource {
     /// The call that describes the resource.

@@ -185,6 +185,6 @@ pub enum ConsumerEvent {
     },
     /// A partition can't be read. The consumer reads the others, and tries this one again.
     PartitionFailed(ClientError),
-    /// The consumer can't continue, and the host must close it.
+    /// The consumer can't continue, for example because it lacks a permission. The host must close it.
     Crashed(ClientError),
 }

@@ -17,9 +17,10 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::super::coordinator::Turn;
+use super::super::error::Reaction;
 use super::super::membership::Member;
 use super::super::net::{Lane, RETRY, Tag};
-use super::super::{CallId, ClientError, FailureKind, NetError, wire_topic};
+use super::super::{CallId, ClientError, FailureKind, NetError, Resource, wire_topic};
 use super::Out;
 use super::api::{ConsumerEvent, ConsumerReply};
 
@@ -86,6 +87,8 @@ pub(super) struct Commits {
     commit_at: Option<Instant>,
     /// The host's commits, with their deadlines. The first one may be in flight.
     calls: VecDeque<(CallId, Vec<Offsets>, Instant)>,
+    /// Why offsets can't be fetched or committed automatically. The consumer takes it, and stops.
+    pub failure: Option<ClientError>,
 }
 
 impl Commits {
@@ -103,6 +106,7 @@ impl Commits {
             commit: None,
             commit_at: None,
             calls: VecDeque::new(),
+            failure: None,
         }
     }
 
@@ -211,7 +215,7 @@ impl Commits {
                 FailureKind::Timeout,
                 coded!("uncommitted", "The offsets were not committed in time."),
             );
-            out.reply(call, Err(error));
+            out.reply(call, Err(error.after(turn.net.last_error())));
         }
         if self.commit.is_some() || !turn.coordinator.is_known() {
             return;
@@ -264,18 +268,20 @@ impl Commits {
         result: Result<Response, NetError>,
     ) -> Option<Vec<(TopicPartition, i64)>> {
         self.fetch.take_if(|fetch| *fetch == tag)?;
-        let Ok(Response::OffsetFetch(body)) = result else {
-            turn.coordinator.lost(turn.now);
-            return None;
+        let error = match &result {
+            Ok(Response::OffsetFetch(body)) => first_error(body).map(|error| error.to(tag.api)),
+            Ok(_) => None,
+            Err(error) => Some(turn.net.failure(error)),
         };
-        match first_error(&body) {
-            None => {}
-            Some(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable) => {
+        if let Some(error) = error {
+            if error.reaction().is_fatal() {
+                (self.fetch_at, self.failure) = (None, Some(turn.coordinator.name_in(error)));
+            } else if is_elsewhere(&error) {
                 turn.coordinator.lost(turn.now);
-                return None;
             }
-            Some(_) => return None,
+            return None;
         }
+        let Ok(Response::OffsetFetch(body)) = result else { return None };
         self.fetch_at = None;
         self.known = true;
         let mut committed = Vec::new();
@@ -341,38 +347,45 @@ impl Commits {
         out: &mut Out,
     ) -> Option<ErrorCode> {
         let Commit { call, offsets, .. } = self.commit.take_if(|commit| commit.tag == tag)?;
-        let error = match result {
+        let failure = match result {
             Ok(Response::OffsetCommit(body)) => self.note_committed(&offsets, &body),
-            _ => Some(ErrorCode::CoordinatorNotAvailable),
+            Ok(_) => Some(ClientError::from(&NetError::Undecodable)),
+            Err(error) => Some(turn.net.failure(&error)),
         };
-        match error {
+        let failure = failure.map(|failure| turn.coordinator.name_in(failure.to(tag.api)));
+        let error = failure.as_ref().and_then(ClientError::code);
+        match &failure {
             None => {
                 let stored = offsets.into_iter().map(|(topic, partition, next, _)| (topic, partition, next));
                 out.events.push_back(ConsumerEvent::Committed(stored.collect()));
             }
-            Some(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable) => {
-                turn.coordinator.lost(turn.now);
+            Some(failure) if is_elsewhere(failure) => turn.coordinator.lost(turn.now),
+            // No call would hear of it, and the records would be read again without a word.
+            Some(failure) if failure.reaction().is_fatal() && call.is_none() => {
+                (self.interval, self.failure) = (None, Some(failure.clone()));
             }
             Some(_) => {}
         }
-        self.commit_at = error.map(|error| match (error, self.interval) {
-            (ErrorCode::UnknownTopicOrPartition, Some(interval)) => turn.now + interval.max(RETRY),
+        self.commit_at = failure.as_ref().map(|_| match (error, self.interval) {
+            (Some(ErrorCode::UnknownTopicOrPartition), Some(interval)) => turn.now + interval.max(RETRY),
             _ => turn.now + RETRY,
         });
-        let again = error.is_some_and(|error| error.is_retriable() && error != ErrorCode::UnknownTopicOrPartition)
-                // The member learns its new epoch with the next heartbeat.
-                || error == Some(ErrorCode::StaleMemberEpoch);
+        let again = match error {
+            Some(ErrorCode::UnknownTopicOrPartition) => false,
+            // The member learns its new epoch with the next heartbeat.
+            Some(ErrorCode::StaleMemberEpoch) => true,
+            _ => failure.as_ref().is_some_and(ClientError::retriable),
+        };
         if let Some(call) = call.filter(|_| !again)
             && self.calls.pop_front_if(|(id, ..)| *id == call).is_some()
         {
-            let answer = error.map_or(Ok(ConsumerReply::Done), |e| Err(ClientError::protocol(e, None)));
-            out.reply(call, answer);
+            out.reply(call, failure.map_or(Ok(ConsumerReply::Done), Err));
         }
         error
     }
 
     /// Notes which offsets the coordinator has stored. Returns its first error.
-    fn note_committed(&mut self, offsets: &[Offsets], body: &OffsetCommitResponse) -> Option<ErrorCode> {
+    fn note_committed(&mut self, offsets: &[Offsets], body: &OffsetCommitResponse) -> Option<ClientError> {
         let mut error = None;
         let mut asked = SortedMap::new();
         for (topic, partition, next, _) in offsets {
@@ -382,7 +395,7 @@ impl Commits {
             for answer in &topic.partitions {
                 let tp = TopicPartition::new(topic.name.as_str(), answer.partition_index);
                 let failed = ErrorCode::try_from_code(answer.error_code);
-                error = error.or(failed);
+                error = error.or_else(|| failed.map(|failed| error_in(failed, &topic.name)));
                 let Some(&next) = asked.get(&tp) else { continue };
                 self.change(&tp, &|progress| match failed {
                     // The metadata would be too large at the next attempt, too.
@@ -431,10 +444,29 @@ impl Commits {
 }
 
 /// The first error of a response to OffsetFetch.
-fn first_error(body: &OffsetFetchResponse) -> Option<ErrorCode> {
-    let partitions = body.topics.iter().flat_map(|topic| &topic.partitions);
-    let errors = std::iter::once(body.error_code).chain(partitions.map(|partition| partition.error_code));
-    errors.into_iter().find_map(ErrorCode::try_from_code)
+fn first_error(body: &OffsetFetchResponse) -> Option<ClientError> {
+    let whole = ErrorCode::try_from_code(body.error_code).map(|error| ClientError::protocol(error, None));
+    whole.or_else(|| {
+        body.topics.iter().find_map(|topic| {
+            let error = topic.partitions.iter().find_map(|one| ErrorCode::try_from_code(one.error_code))?;
+            Some(error_in(error, &topic.name))
+        })
+    })
+}
+
+/// A partition's error. Those about the membership are repeated for each partition, and say nothing about its topic.
+fn error_in(error: ErrorCode, topic: &str) -> ClientError {
+    let failure = ClientError::protocol(error, None);
+    match Reaction::to(error) {
+        Reaction::Rejoin => failure,
+        _ => failure.about(Resource::Topic(topic.to_owned())),
+    }
+}
+
+/// True if the coordinator has to be found again.
+fn is_elsewhere(error: &ClientError) -> bool {
+    let is_moved = |code| matches!(code, ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable);
+    error.retriable() && error.code().is_none_or(is_moved)
 }
 
 #[cfg(test)]

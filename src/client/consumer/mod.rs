@@ -14,11 +14,12 @@ use tabmq_base::coded;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{Generation, TopicName, TopicPartition};
-use tabmq_protocol::{ApiKey, Response, StrBytes};
+use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes};
 
 use super::assignor::Assignment;
 use super::closing::Closing;
 use super::coordinator::{Coordinator, KeyType, Turn};
+use super::error::Reaction;
 use super::fetcher::{EARLIEST, FetchOptions, Fetcher};
 use super::membership::{Classic, Event, HostState, Incremental, MemberOptions, Membership};
 use super::net::{Net, Tag};
@@ -56,6 +57,10 @@ pub struct Consumer {
     /// Seeks in partitions that are not assigned yet.
     pending_seeks: SortedMap<TopicPartition, i64>,
     started: bool,
+    /// True once the host was told that the consumer can't continue. It reads no more, but still commits and leaves.
+    crashed: bool,
+    /// `Net::metadata_version` when the topics were last checked for errors.
+    checked: Option<u64>,
     closing: Option<Closing>,
     closed: bool,
     /// Without a group: how many partitions the host was told of.
@@ -84,7 +89,11 @@ impl Client for Consumer {
         while let Some((tag, result)) = self.net.pop_result(now) {
             self.on_response(now, tag, result);
         }
+        if let Some(error) = self.commits.failure.take() {
+            self.crash(error);
+        }
         if self.started {
+            self.check_topics();
             self.read_whole_topics(now);
             self.act_in_group(now);
         }
@@ -92,11 +101,11 @@ impl Client for Consumer {
             // Nothing of the new topic was read yet.
             self.seek(now, tp, EARLIEST);
         }
-        if self.group.is_none() || self.commits.known {
+        if !self.crashed && (self.group.is_none() || self.commits.known) {
             self.fetcher.look_up_starts(now, &mut self.net, &self.topics);
         }
         self.tell_positions();
-        if self.closing.is_none() {
+        if self.closing.is_none() && !self.crashed {
             self.fetcher.fetch(now, &mut self.net);
         }
         self.deliveries.hand_out(now, &mut self.fetcher, &mut self.out);
@@ -155,6 +164,8 @@ impl Consumer {
             commits: Commits::new(options.auto_commit, request_timeout),
             pending_seeks: SortedMap::new(),
             started: false,
+            crashed: false,
+            checked: None,
             closing: None,
             closed: false,
             told: 0,
@@ -188,6 +199,34 @@ impl Consumer {
         self.fetcher.is_paused(&TopicPartition::new(topic.clone(), partition))
     }
 
+    /// The error that the consumer is retrying, for a host whose wait for the first assignment has timed out.
+    pub fn last_error(&self) -> Option<ErrorCode> {
+        self.net.last_error()
+    }
+
+    fn crash(&mut self, error: ClientError) {
+        if !std::mem::replace(&mut self.crashed, true) {
+            self.out.events.push_back(ConsumerEvent::Crashed(error));
+        }
+    }
+
+    /// The group will never take this member.
+    fn refused(&mut self, error: ClientError) {
+        self.started = false;
+        self.commits.fail_calls(&error, &mut self.out);
+        self.crash(error);
+    }
+
+    fn check_topics(&mut self) {
+        if self.checked.replace(self.net.metadata_version()) == self.checked {
+            return;
+        }
+        let refusal = self.topics.keys().find_map(|topic| self.net.topic_refusal(topic));
+        if let Some(error) = refusal {
+            self.crash(error);
+        }
+    }
+
     fn call(&mut self, now: Instant, id: CallId, call: ConsumerCall) {
         // Handlers may finish and commit their batches while the consumer closes.
         let finishes = matches!(
@@ -217,14 +256,14 @@ impl Consumer {
                 for topic in topics {
                     self.net.want_topic(now, &topic);
                     self.topics.insert(topic, from_beginning);
-                    self.reads_all_of = None;
+                    (self.reads_all_of, self.checked) = (None, None);
                 }
                 if self.started {
                     self.join(now);
                 }
             }
             ConsumerCall::Start => {
-                self.started = true;
+                (self.started, self.crashed, self.checked) = (true, false, None);
                 self.join(now);
             }
             ConsumerCall::Poll { batches_max, wait } => {
@@ -296,16 +335,23 @@ impl Consumer {
     fn on_response(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
         match (tag.api, &mut self.group) {
             (ApiKey::Fetch, _) => {
-                let failures = self.fetcher.on_fetched(now, &mut self.net, tag, result);
-                self.out.events.extend(failures.into_iter().map(ConsumerEvent::PartitionFailed));
-            }
-            (ApiKey::ListOffsets, _) => {
-                for (tp, offset) in self.fetcher.on_starts(now, &mut self.net, tag, result) {
-                    self.commits.moved(&tp, Some(offset));
+                for error in self.fetcher.on_fetched(now, &mut self.net, tag, result) {
+                    match error.reaction() {
+                        Reaction::Stop => self.crash(error),
+                        _ => self.out.events.push_back(ConsumerEvent::PartitionFailed(error)),
+                    }
                 }
             }
+            (ApiKey::ListOffsets, _) => match self.fetcher.on_starts(now, &mut self.net, tag, result) {
+                Ok(sought) => {
+                    sought.into_iter().for_each(|(tp, offset)| self.commits.moved(&tp, Some(offset)))
+                }
+                Err(error) => self.crash(error),
+            },
             (ApiKey::FindCoordinator, Some(group)) => {
-                group.coordinator.on_response(now, &mut self.net, tag, result);
+                if let Some(error) = group.coordinator.on_response(now, &mut self.net, tag, result) {
+                    self.refused(error);
+                }
             }
             (ApiKey::OffsetFetch, Some(Group { coordinator, .. })) => {
                 let turn = &mut Turn { now, net: &mut self.net, coordinator };
@@ -373,10 +419,8 @@ impl Consumer {
             }
             Event::Heartbeat => ConsumerEvent::Heartbeat,
             Event::Refused(error) => {
-                self.started = false;
-                let error = ClientError::refusal(error, ApiKey::ConsumerGroupHeartbeat);
-                self.commits.fail_calls(&error, &mut self.out);
-                ConsumerEvent::Crashed(error)
+                let Some(group) = &self.group else { return };
+                return self.refused(group.coordinator.name_in(error));
             }
         };
         self.out.events.push_back(event);
@@ -435,7 +479,9 @@ impl Consumer {
             let meta = self.net.topic(topic).filter(|meta| !meta.partitions.is_empty());
             let Some(meta) = meta else {
                 self.reads_all_of = None;
-                self.net.refresh_soon(now);
+                if !self.crashed {
+                    self.net.refresh_soon(now);
+                }
                 continue;
             };
             for partition in meta.partitions.keys() {

@@ -16,7 +16,7 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, TopicName, TopicPartition};
 use tabmq_protocol::batch::BatchError;
 use tabmq_protocol::messages::fetch_response::PartitionData;
-use tabmq_protocol::{ErrorCode, Response};
+use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::net::{Net, RETRY, Tag};
 use super::{ClientError, FailureKind, NetError};
@@ -166,7 +166,7 @@ impl Fetcher {
         net: &mut Net,
         tag: Tag,
         result: Result<Response, NetError>,
-    ) -> Vec<(TopicPartition, i64)> {
+    ) -> Result<Vec<(TopicPartition, i64)>, ClientError> {
         self.starts.on_response(now, net, &mut self.positions, tag, result)
     }
 
@@ -295,10 +295,16 @@ impl Fetcher {
                 body
             }
             other => {
+                let unsupported = net.fatal(&other);
                 let code = other.ok().and_then(|response| match response {
                     Response::Fetch(body) => ErrorCode::try_from_code(body.error_code),
                     _ => None,
                 });
+                let refusal = code.filter(|error| !error.is_retriable());
+                let fatal =
+                    refusal.map(|error| ClientError::protocol(error, None).to(tag.api)).or(unsupported);
+                let pause = if fatal.is_some() { UNREADABLE_PAUSE } else { 2 * RETRY };
+                let mut failures = Vec::new();
                 // If the broker has dropped the session, the next fetch opens a new one.
                 if !matches!(
                     code,
@@ -307,11 +313,13 @@ impl Fetcher {
                     net.refresh(now);
                     let asked = self.positions.all().keys().filter(|tp| session.sent(tp).is_some());
                     for tp in Vec::from_iter(asked.cloned()) {
-                        self.positions.change(&tp, |position| position.not_before = Some(now + 2 * RETRY));
+                        self.positions.change(&tp, |position| position.not_before = Some(now + pause));
+                        let at = |error: ClientError| error.at(tp.topic.as_str(), Some(tp.partition.0));
+                        failures.extend(fatal.clone().map(at));
                     }
                 }
                 session.failed(code);
-                return Vec::new();
+                return failures;
             }
         };
         let mut failures = std::mem::take(&mut self.failures);
@@ -374,7 +382,7 @@ fn take_in(
             position.not_before = Some(now + 2 * RETRY);
             return Ok(());
         }
-        Some(error) => return Err(ClientError::protocol(error, None)),
+        Some(error) => return Err(ClientError::protocol(error, None).to(ApiKey::Fetch)),
     }
     let Some(from) = position.fetch_at else { return Ok(()) };
     let aborted = data.aborted_transactions.unwrap_or_default();

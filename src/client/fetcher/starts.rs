@@ -4,12 +4,12 @@ use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{BrokerId, TopicName, TopicPartition};
-use tabmq_protocol::Response;
 use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use tabmq_protocol::messages::{self, ListOffsetsRequest};
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::super::net::{Lane, Net, RETRY, Tag};
-use super::super::{NetError, wire_topic};
+use super::super::{ClientError, NetError, wire_topic};
 use super::options::FetchOptions;
 use super::positions::{Position, Positions};
 
@@ -94,7 +94,7 @@ impl Starts {
         }
     }
 
-    /// Sets the offsets that a leader has answered. Returns those that the host had sought.
+    /// Sets the offsets that a leader has answered. Returns those that the host had sought, or an error that is not retriable.
     pub fn on_response(
         &mut self,
         now: Instant,
@@ -102,17 +102,29 @@ impl Starts {
         positions: &mut Positions,
         tag: Tag,
         result: Result<Response, NetError>,
-    ) -> Vec<(TopicPartition, i64)> {
+    ) -> Result<Vec<(TopicPartition, i64)>, ClientError> {
+        let asked = self.asked.remove(&tag).unwrap_or_default();
+        if let Some(error) = net.fatal(&result) {
+            return Err(error);
+        }
         let mut found = SortedMap::new();
         if let Ok(Response::ListOffsets(body)) = result {
             for topic in body.topics {
-                for data in topic.partitions.iter().filter(|data| data.error_code == 0) {
-                    found.insert(TopicPartition::new(topic.name.as_str(), data.partition_index), data.offset);
+                for data in &topic.partitions {
+                    let tp = TopicPartition::new(topic.name.as_str(), data.partition_index);
+                    match ErrorCode::try_from_code(data.error_code) {
+                        None => drop(found.insert(tp, data.offset)),
+                        Some(error) if error.is_retriable() => {}
+                        Some(error) => {
+                            let error = ClientError::protocol(error, None).to(tag.api);
+                            return Err(error.at(tp.topic.as_str(), Some(tp.partition.0)));
+                        }
+                    }
                 }
             }
         }
         let mut sought = Vec::new();
-        for (tp, version) in self.asked.remove(&tag).unwrap_or_default() {
+        for (tp, version) in asked {
             let position = positions.all().get(&tp).filter(|position| position.version == version);
             let Some(position) = position else { continue };
             match found.get(&tp) {
@@ -132,6 +144,6 @@ impl Starts {
                 }
             }
         }
-        sought
+        Ok(sought)
     }
 }

@@ -28,12 +28,13 @@ use tabmq_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use tabmq_protocol::messages::{
     HeartbeatRequest, JoinGroupRequest, JoinGroupResponse, LeaveGroupRequest, SyncGroupRequest,
 };
-use tabmq_protocol::{ErrorCode, Response, StrBytes};
+use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes};
 
-use super::super::NetError;
 use super::super::assignor::{Assignment, Assignor, Strategy};
 use super::super::coordinator::Turn;
+use super::super::error::Reaction;
 use super::super::net::{Lane, RETRY, Tag};
+use super::super::{ClientError, NetError};
 use super::incremental::without;
 use super::leader::{Division, LastCounts};
 use super::{Event, HostState, Member, MemberOptions, Membership};
@@ -121,11 +122,16 @@ impl Membership for Classic {
     }
 
     fn on_response(&mut self, turn: &mut Turn<'_>, tag: Tag, result: Result<Response, NetError>) {
+        let fatal = turn.net.fatal(&result);
         if self.leaving.take_if(|leaving| *leaving == tag).is_some() {
             match result {
+                // The group removes the member when its session ends.
+                _ if fatal.is_some() => self.left = true,
                 Ok(Response::LeaveGroup(body)) if !is_elsewhere(body.error_code) => self.left = true,
                 _ => turn.coordinator.lost(turn.now),
             }
+        } else if let Some(error) = fatal.filter(|_| [self.asking, self.heartbeat].contains(&Some(tag))) {
+            self.refused(error);
         } else if self.asking.take_if(|asking| *asking == tag).is_some() {
             match result {
                 Ok(Response::JoinGroup(body)) => self.on_joined(turn, body),
@@ -155,7 +161,7 @@ impl Membership for Classic {
             // If it joined again, the two members with this instance id would fence each other for ever.
             ErrorCode::FencedInstanceId => {
                 self.lost(now, error);
-                self.refused(error);
+                self.refused(ClientError::protocol(error, None));
             }
             ErrorCode::RebalanceInProgress => self.rejoin(now),
             _ => {}
@@ -268,8 +274,9 @@ impl Classic {
         self.events.push_back(Event::Lost { partitions, error });
     }
 
-    fn refused(&mut self, error: ErrorCode) {
+    fn refused(&mut self, error: ClientError) {
         self.phase = Phase::Out;
+        (self.asking, self.heartbeat) = (None, None);
         self.events.push_back(Event::Refused(error));
     }
 
@@ -368,6 +375,7 @@ impl Classic {
 
     /// Joins again after an error of JoinGroup or SyncGroup, unless it is fatal.
     fn join_again(&mut self, turn: &mut Turn<'_>, error: ErrorCode) {
+        let api = if matches!(self.phase, Phase::Syncing) { ApiKey::SyncGroup } else { ApiKey::JoinGroup };
         self.wait_until(turn.now, turn.now + RETRY);
         match error {
             ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => {
@@ -381,13 +389,21 @@ impl Classic {
             // SyncGroup's answer when the next rebalance has begun.
             ErrorCode::RebalanceInProgress => {}
             error if error.is_retriable() => {}
-            error => self.refused(error),
+            error => self.refused(ClientError::protocol(error, None).to(api)),
         }
     }
 
     fn divide_if_leading(&mut self, turn: &mut Turn<'_>) {
         let Phase::Assigning(division) = &mut self.phase else { return };
         let Some(counts) = division.counts(turn.net) else { return };
+        // Otherwise nobody would get the partitions of another member's topic that this leader may not describe.
+        let mut refusals = division.topics().filter_map(|topic| turn.net.topic_refusal(topic));
+        let denied = refusals.find(|error| error.code() == Some(ErrorCode::TopicAuthorizationFailed));
+        drop(refusals);
+        if let Some(error) = denied {
+            self.send_leave(turn);
+            return self.refused(error);
+        }
         let generation = self.member.generation.unwrap_or_default();
         let chosen = self.options.assignors.iter().find(|strategy| strategy.name() == self.assignor);
         let assignments = match chosen {
@@ -503,6 +519,9 @@ impl Classic {
             Some(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable) => {
                 turn.coordinator.lost(turn.now);
             }
+            Some(error) if Reaction::to(error).is_fatal() => {
+                self.refused(ClientError::protocol(error, None).to(ApiKey::Heartbeat));
+            }
             Some(error) => {
                 if error == ErrorCode::RebalanceInProgress {
                     self.heard_at = Some(turn.now);
@@ -513,10 +532,11 @@ impl Classic {
     }
 
     fn send_leave(&self, turn: &mut Turn<'_>) -> Option<Tag> {
-        // The version used here names the member in the list; older versions have a field of their own for it.
+        // From version 3 on, the member is named in the list.
         let member = MemberIdentity::default().with_member_id(self.member.wire_id());
         let body = LeaveGroupRequest::default()
             .with_group_id(turn.coordinator.group_id())
+            .with_member_id(self.member.wire_id())
             .with_members(vec![member]);
         let timeout = self.options.request_timeout.min(Duration::from_secs(3));
         turn.ask(Lane::Group, body, LEAVE_VERSION_MAX, timeout)

@@ -29,7 +29,7 @@ use tabmq_protocol::{ErrorCode, Response, StrBytes};
 use super::super::assignor::Assignment;
 use super::super::coordinator::Turn;
 use super::super::net::{Lane, RETRY, Tag};
-use super::super::{NetError, wire_topic};
+use super::super::{ClientError, NetError, wire_topic};
 use super::{Event, HostState, Member, MemberOptions, Membership};
 
 const HEARTBEAT_VERSION_MAX: i16 = 1;
@@ -142,7 +142,10 @@ impl Membership for Incremental {
         let body = match result {
             Ok(Response::ConsumerGroupHeartbeat(body)) => body,
             Ok(Response::ShareGroupHeartbeat(body)) => of_consumer_group(body),
-            Err(NetError::Unsupported(_)) => return self.refused(ErrorCode::UnsupportedVersion),
+            Err(NetError::Unsupported(api)) => {
+                let why = turn.net.why_unsupported(api);
+                return self.refused(ClientError::protocol(ErrorCode::UnsupportedVersion, Some(&why)));
+            }
             _ => return self.try_again(turn, ErrorCode::NotCoordinator),
         };
         match ErrorCode::try_from_code(body.error_code) {
@@ -156,14 +159,27 @@ impl Membership for Incremental {
             }
             // Joining creates a missing group, so there is one of another kind.
             Some(ErrorCode::GroupIdNotFound) if self.member.generation.is_none() => {
-                self.refused(ErrorCode::GroupIdNotFound);
+                self.refused(ClientError::protocol(
+                    ErrorCode::GroupIdNotFound,
+                    body.error_message.as_deref(),
+                ));
             }
             Some(
                 error @ (ErrorCode::UnknownMemberId
                 | ErrorCode::FencedMemberEpoch
                 | ErrorCode::GroupIdNotFound),
             ) => self.lost(turn.now, error),
-            Some(error) => self.refused(error),
+            Some(error) => {
+                let mut failure = ClientError::protocol(error, body.error_message.as_deref()).to(tag.api);
+                // The response does not say which topic was denied.
+                if error == ErrorCode::TopicAuthorizationFailed {
+                    let denied = self.topics.iter().find(|topic| turn.net.topic_refusal(topic).is_some());
+                    if let Some(topic) = denied.or(self.topics.first().filter(|_| self.topics.len() == 1)) {
+                        failure = failure.at(topic.as_str(), None);
+                    }
+                }
+                self.refused(failure);
+            }
         }
     }
 
@@ -379,7 +395,7 @@ impl Incremental {
         self.events.push_back(Event::Lost { partitions, error });
     }
 
-    fn refused(&mut self, error: ErrorCode) {
+    fn refused(&mut self, error: ClientError) {
         self.phase = Phase::Out;
         self.events.push_back(Event::Refused(error));
     }
@@ -405,6 +421,7 @@ fn of_consumer_group(body: ShareGroupHeartbeatResponse) -> ConsumerGroupHeartbea
     });
     ConsumerGroupHeartbeatResponse::default()
         .with_error_code(body.error_code)
+        .with_error_message(body.error_message)
         .with_member_epoch(body.member_epoch)
         .with_heartbeat_interval_ms(body.heartbeat_interval_ms)
         .with_assignment(assignment)

@@ -19,10 +19,10 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{Generation, TopicName};
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
-use super::NetError;
 use super::assignor::{Assignment, Strategy};
 use super::coordinator::Turn;
 use super::net::Tag;
+use super::{ClientError, NetError};
 
 pub use classic::Classic;
 pub use incremental::Incremental;
@@ -112,7 +112,7 @@ pub enum Event {
     /// The coordinator answered a heartbeat.
     Heartbeat,
     /// The coordinator refuses this member for good.
-    Refused(ErrorCode),
+    Refused(ClientError),
 }
 
 /// A member of a group, by one of Kafka's group protocols. It owns its requests and timers; the client gives it the

@@ -283,7 +283,10 @@ fn a_member_follows_its_coordinator_and_gives_up_only_when_it_is_refused_for_goo
     assert_eq!(joins_as(&joins), Some("me"));
     assert_eq!(alone.events(), []);
     assert_eq!(alone.answer(joins, failed(ErrorCode::GroupAuthorizationFailed)), None);
-    assert_eq!(alone.events(), [Event::Refused(ErrorCode::GroupAuthorizationFailed)]);
+    assert_eq!(
+        alone.events(),
+        [Event::Refused(ClientError::protocol(ErrorCode::GroupAuthorizationFailed, None))]
+    );
     assert_eq!(alone.after(REBALANCE), None);
 }
 

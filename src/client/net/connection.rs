@@ -152,11 +152,6 @@ fn is_refusal(response: &Response) -> bool {
         Response::ShareGroupHeartbeat(body) => body.error_code,
         _ => 0,
     };
-    let is_repeated = |code: &i16| {
-        ErrorCode::try_from_code(*code).is_some_and(|error| {
-            error.is_retriable()
-                || matches!(error, ErrorCode::TopicAuthorizationFailed | ErrorCode::GroupAuthorizationFailed)
-        })
-    };
+    let is_repeated = |code: &i16| ErrorCode::try_from_code(*code).is_some_and(ErrorCode::is_retriable);
     is_repeated(&whole) || (!codes.is_empty() && codes.iter().all(is_repeated))
 }

@@ -83,6 +83,21 @@ impl Net {
         self.newest_epochs.retain(|tp, _| tp.topic != *topic);
     }
 
+    /// Forgets that the brokers have refused a topic, so that they are asked again: an ACL may have changed.
+    pub(crate) fn forget_refusal(&mut self, topic: &TopicName) {
+        if self.topics.get(topic).and_then(|known| known.error).is_some_and(|error| !error.is_retriable()) {
+            self.topics.remove(topic);
+        }
+    }
+
+    /// Gives every wanted topic this error, because there will be no metadata.
+    pub(super) fn refuse_all(&mut self, error: ErrorCode) {
+        self.metadata_version += 1;
+        for topic in &self.wanted {
+            self.topics.insert(topic.clone(), TopicMeta { error: Some(error), ..TopicMeta::default() });
+        }
+    }
+
     /// Forgets all metadata and all pauses, as if the client were new. The connections stay open.
     pub(crate) fn forget_cluster(&mut self) {
         self.wanted.clear();
@@ -93,6 +108,7 @@ impl Net {
         self.lost.clear();
         self.connections.values_mut().for_each(|connection| connection.refusals.clear());
         self.controller = None;
+        self.errors.retried = None;
         self.asked_in_part = false;
         self.asking = Backoff::default();
         // The response to a request in flight would be too old.

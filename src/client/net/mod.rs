@@ -6,6 +6,7 @@
 
 mod backoff;
 mod connection;
+mod errors;
 mod metadata;
 mod timeouts;
 mod versions;
@@ -24,6 +25,7 @@ use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, Wire};
 
 use super::{CallId, ClientInput};
 use connection::{Connection, InFlight, Queued};
+use errors::Errors;
 use timeouts::Timeouts;
 use versions::{FEATURES_VERSION, Features, Versions, api_versions};
 
@@ -136,6 +138,7 @@ pub struct Net {
     lost: SortedMap<Address, Backoff>,
     connections: SortedMap<ConnId, Connection>,
     features: Features,
+    errors: Errors,
     brokers: SortedMap<BrokerId, Address>,
     controller: Option<BrokerId>,
     topics: SortedMap<TopicName, TopicMeta>,
@@ -180,6 +183,7 @@ impl Net {
             bootstrap,
             timeouts: Timeouts::new(request_timeout),
             features: Features::default(),
+            errors: Errors::default(),
             next_conn: 0,
             next_tag: 0,
             next_correlation_id: 0,
@@ -222,6 +226,19 @@ impl Net {
     /// The protocol that the cluster wants, as far as its brokers have said.
     pub fn transaction_protocol(&self) -> TransactionProtocol {
         self.features.transactions
+    }
+
+    /// Why the last request of this API has failed with `NetError::Unsupported`.
+    pub(crate) fn why_unsupported(&self, api: ApiKey) -> String {
+        self.errors.unsupported.get(&api).cloned().unwrap_or_else(|| lack(api))
+    }
+
+    /// The error that the client still retries, of a request other than Produce and Fetch, or in the metadata.
+    pub(crate) fn last_error(&self) -> Option<ErrorCode> {
+        self.errors.retried.map(|(_, error)| error).or_else(|| {
+            let mut topics = self.wanted.iter().filter_map(|topic| self.topics.get(topic));
+            topics.find_map(|topic| topic.error.or(topic.partitions.values().find_map(|one| one.error)))
+        })
     }
 
     /// Asks a broker for the cluster's features again. A broker that has just started may not have known them.
@@ -384,6 +401,7 @@ impl Net {
         connection.in_flight.pop_front();
         self.salt = Rng::new(self.salt ^ now.0).next_u64();
         connection.heed(now, &mut response, self.salt);
+        self.errors.note(&response);
         self.timeouts.answered(flight.api, flight.timeout, now.since(flight.since));
         // A broker that wants a password answers ApiVersions, too, and then closes the connection.
         if flight.api != ApiKey::ApiVersions {
@@ -410,8 +428,11 @@ impl Net {
         for Queued { tag, body, version_max, timeout, .. } in connection.take_due(now, &self.timeouts) {
             let versions = self.connections.get(&conn).and_then(|connection| connection.versions.as_ref());
             match versions.map(|versions| versions.choose(&body, version_max)) {
-                Some(Some(version)) => self.write(now, conn, Some(tag), body, version, timeout),
-                Some(None) => self.results.push_back((tag, Err(NetError::Unsupported(tag.api)))),
+                Some(Ok(version)) => self.write(now, conn, Some(tag), body, version, timeout),
+                Some(Err(why)) => {
+                    self.errors.unsupported.insert(tag.api, why);
+                    self.results.push_back((tag, Err(NetError::Unsupported(tag.api))));
+                }
                 None => self.results.push_back((tag, Err(NetError::Unreachable))),
             }
         }
@@ -478,6 +499,9 @@ impl Net {
         let (tag, result) = self.results.pop_front()?;
         if self.refreshing == Some(tag) {
             self.refreshing = None;
+            if matches!(result, Err(NetError::Unsupported(_))) {
+                self.refuse_all(ErrorCode::UnsupportedVersion);
+            }
             self.refresh_soon(now);
         } else if tag.api != ApiKey::ApiVersions {
             return Some((tag, result));

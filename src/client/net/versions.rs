@@ -38,8 +38,9 @@ pub(super) struct Features {
 
 impl Features {
     pub fn learn(&mut self, body: &ApiVersionsResponse) {
-        let end = ApiKey::EndTxn;
-        if Versions::from(body).newest(end, i16::MAX) < Some(TransactionProtocol::V2.version_max(end)) {
+        let versions = Versions::from(body);
+        let is_old = |api| versions.newest(api, i16::MAX) < Some(TransactionProtocol::V2.version_max(api));
+        if [ApiKey::EndTxn, ApiKey::Produce, ApiKey::TxnOffsetCommit].into_iter().any(is_old) {
             *self = Self::default();
         } else if body.finalized_features_epoch >= self.epoch {
             let mut features = body.finalized_features.iter();
@@ -62,13 +63,24 @@ impl From<&ApiVersionsResponse> for Versions {
 }
 
 impl Versions {
-    /// The version in which to send a request. `None` if the broker has none that says all that the request says.
-    pub fn choose(&self, body: &Request, version_max: i16) -> Option<i16> {
-        let version = self.newest(body.key(), version_max)?;
+    /// The version in which to send a request. If the broker has none that says all that the request says, the error tells
+    /// what is missing.
+    pub fn choose(&self, body: &Request, version_max: i16) -> Result<i16, String> {
+        let api = body.key();
+        let (min, max) = supported_versions(api);
+        let min = version_min(body, version_max).max(min);
+        let Some(version) = self.newest(api, version_max).filter(|version| *version >= min) else {
+            let range = |low, high| if low == high { format!("{low}") } else { format!("{low} to {high}") };
+            let served =
+                self.0.get(&(api as i16)).map_or("none".to_owned(), |(low, high)| range(*low, *high));
+            let versions = format!(" (needs version {}, has {served})", range(min, max.min(version_max)));
+            return Err(lack_with(api, &versions));
+        };
         // The API of configs has no version for those of groups. They came with this version of another API.
-        let has_groups = || self.newest(ApiKey::ConsumerGroupHeartbeat, i16::MAX) >= Some(1);
-        (version >= version_min(body, version_max) && (!names_group_config(body) || has_groups()))
-            .then_some(version)
+        match names_group_config(body) && self.newest(ApiKey::ConsumerGroupHeartbeat, i16::MAX) < Some(1) {
+            true => Err(lack(api)),
+            false => Ok(version),
+        }
     }
 
     fn newest(&self, api: ApiKey, version_max: i16) -> Option<i16> {
@@ -95,7 +107,9 @@ fn version_min(body: &Request, version_max: i16) -> i16 {
     };
     match body {
         Request::Produce(body) if body.transactional_id.is_some() => in_transaction(),
-        Request::TxnOffsetCommit(_) => in_transaction().max(3),
+        // The member's generation fences a consumer that has lost its partitions (KIP-447).
+        Request::TxnOffsetCommit(body) if body.generation_id_or_member_epoch >= 0 => in_transaction().max(3),
+        Request::TxnOffsetCommit(_) => in_transaction(),
         Request::EndTxn(_) => in_transaction(),
         Request::InitProducerId(body) if body.producer_epoch >= 0 => 3,
         Request::ListOffsets(body) => {
@@ -115,8 +129,10 @@ fn version_min(body: &Request, version_max: i16) -> i16 {
         Request::ShareFetch(body) if body.is_renew_ack => 2,
         Request::ShareAcknowledge(body) if body.is_renew_ack => 2,
         Request::ElectLeaders(body) if body.election_type != 0 => 1,
-        Request::DeleteTopics(_) => 6,
-        Request::LeaveGroup(_) => 3,
+        Request::FindCoordinator(body) if body.key_type != 0 => 1,
+        Request::OffsetFetch(body) if body.topics.is_none() => 2,
+        Request::JoinGroup(body) if body.group_instance_id.is_some() => 5,
+        Request::LeaveGroup(body) if body.members.len() != 1 => 3,
         _ => 0,
     }
 }
@@ -131,6 +147,10 @@ fn names_group_config(body: &Request) -> bool {
 
 /// Says what a cluster needs whose broker has refused a request of this API as unsupported.
 pub fn lack(api: ApiKey) -> String {
+    lack_with(api, "")
+}
+
+fn lack_with(api: ApiKey, versions: &str) -> String {
     use ApiKey::*;
     let needs = match api {
         ConsumerGroupHeartbeat => {
@@ -156,7 +176,8 @@ pub fn lack(api: ApiKey) -> String {
         }
         UnregisterBroker | DescribeQuorum => "it needs Kafka 3.3 or later, in KRaft mode",
         ElectLeaders => "in KRaft mode it needs Kafka 3.1 or later",
+        InitProducerId => "idempotent producers and transactions need Kafka 3.0 or later",
         _ => "it needs Kafka 3.0 or later",
     };
-    format!("The broker does not serve {api:?} as needed: {needs}.")
+    format!("The broker does not serve {api:?} as needed{versions}: {needs}.")
 }

@@ -6,7 +6,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_protocol::messages::ProduceResponse;
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
-use tabmq_protocol::{ErrorCode, Response};
+use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::super::net::{Backoff, Pace, RETRY, Tag};
 use super::super::{CallId, ClientError, FailureKind, NetError};
@@ -43,10 +43,10 @@ impl Producer {
         }
         match result {
             Ok(Response::Produce(body)) => self.on_produced(now, places, &body),
-            Err(NetError::Unsupported(key)) => {
+            Err(error @ NetError::Unsupported(_)) => {
                 for place in &places {
                     if let Some(batch) = self.pop_front(place) {
-                        self.batch_failed(place, batch, ClientError::from(&NetError::Unsupported(key)));
+                        self.batch_failed(place, batch, self.net.failure(&error));
                     }
                 }
             }
@@ -105,7 +105,8 @@ impl Producer {
                 Some(error) if self.transactions.is_some() && !error.is_retriable() => {
                     if let Some(batch) = self.pop_front(&place) {
                         let message = answer.error_message.as_ref().map(|message| message.as_str());
-                        self.batch_failed(&place, batch, ClientError::protocol(error, message));
+                        let failure = ClientError::protocol(error, message).to(ApiKey::Produce);
+                        self.batch_failed(&place, batch, failure);
                     }
                 }
                 Some(
@@ -137,7 +138,8 @@ impl Producer {
                     }
                     if let Some(batch) = self.pop_front(&place) {
                         let message = answer.error_message.as_ref().map(|message| message.as_str());
-                        self.batch_failed(&place, batch, ClientError::protocol(error, message));
+                        let failure = ClientError::protocol(error, message).to(ApiKey::Produce);
+                        self.batch_failed(&place, batch, failure);
                         // The broker has not used its sequence number.
                         self.reset |= self.options.idempotent;
                     }
@@ -204,9 +206,16 @@ impl Producer {
         }
     }
 
-    pub(super) fn batch_failed(&mut self, place: &Place, batch: Batch, error: ClientError) {
+    pub(super) fn batch_failed(&mut self, place: &Place, batch: Batch, mut error: ClientError) {
         self.release(&batch);
+        // In a transaction, the denial of one topic fails the batches of the others, too.
+        if error.topic.is_none() {
+            error = error.at(place.0.as_str(), Some(place.1));
+        }
         if let Some(transactions) = &mut self.transactions {
+            if error.code() == Some(ErrorCode::TransactionalIdAuthorizationFailed) {
+                error = transactions.name_in(error);
+            }
             transactions.fail(&error);
             if batch.unknown {
                 transactions.may_still_get(place);
@@ -215,7 +224,7 @@ impl Producer {
         for (id, _) in &batch.parts {
             if let Some(call) = self.sends.get_mut(id) {
                 call.open_parts -= 1;
-                call.error.get_or_insert_with(|| error.clone().at(place.0.as_str(), Some(place.1)));
+                call.error.get_or_insert_with(|| error.clone());
             }
             self.finish_if_done(*id);
         }
@@ -229,6 +238,16 @@ impl Producer {
             for batch in queue.batches.split_off(in_flight.min(queue.batches.len())) {
                 self.batch_failed(&place, batch, error.clone());
             }
+        }
+    }
+
+    /// Fails the batches of topics that the metadata refuses. They would wait for a leader until their deadline.
+    pub(super) fn fail_refused_topics(&mut self) {
+        let refusal = |place: &Place| Some((place.clone(), self.net.topic_refusal(&place.0)?));
+        for (place, error) in Vec::from_iter(self.queues.keys().filter_map(refusal)) {
+            let front = self.queues.get(&place).and_then(|queue| queue.batches.front());
+            self.reset |= front.is_some_and(|front| front.producer.is_some());
+            self.fail_unsent(vec![place], &error);
         }
     }
 
@@ -254,7 +273,8 @@ impl Producer {
 
     fn not_sent(&self) -> ClientError {
         match self.net.is_connected() {
-            true => ClientError::of(FailureKind::Timeout, coded!("notSent", "Not sent in time.")),
+            true => ClientError::of(FailureKind::Timeout, coded!("notSent", "Not sent in time."))
+                .after(self.net.last_error()),
             false => ClientError::of(
                 FailureKind::Connection,
                 coded!("unreached", "No broker could be reached in time."),

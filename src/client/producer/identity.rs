@@ -7,9 +7,13 @@ use tabmq_protocol::messages::InitProducerIdRequest;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::super::net::Pace;
-use super::super::transactional::error_of;
+use super::super::transactional::failure_of;
 use super::super::{ClientError, FailureKind, NetError};
 use super::{Place, Producer};
+
+/// Brokers deny a producer id in the name of the cluster, although a permission on any topic is enough (KIP-679).
+const NEEDS_WRITE: &str =
+    "An idempotent producer needs Write on a topic, or IdempotentWrite on the cluster before Kafka 2.8.";
 
 impl Producer {
     pub(super) fn needs_identity(&self) -> bool {
@@ -54,11 +58,12 @@ impl Producer {
             }
             result => {
                 self.init_at = self.init_backoff.retry_at(now, Pace::REQUEST, self.net.salt());
-                if let Some(error @ (ErrorCode::UnsupportedVersion | ErrorCode::ClusterAuthorizationFailed)) =
-                    error_of(&result)
-                {
-                    let places = self.queues.keys().cloned().collect();
-                    self.fail_unsent(places, &ClientError::refusal(error, ApiKey::InitProducerId));
+                let failure = failure_of(&self.net, ApiKey::InitProducerId, &result);
+                if let Some(mut error) = failure.filter(|error| !error.retriable()) {
+                    if error.code() == Some(ErrorCode::ClusterAuthorizationFailed) {
+                        error.message = NEEDS_WRITE.to_owned();
+                    }
+                    self.fail_unsent(self.queues.keys().cloned().collect(), &error);
                 }
             }
         }

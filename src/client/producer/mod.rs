@@ -386,6 +386,7 @@ impl Producer {
                     error: None,
                 };
                 for (topic, _) in &call.unplaced {
+                    self.net.forget_refusal(topic);
                     self.net.want_topic(now, topic);
                 }
                 self.sends.insert(id, call);
@@ -393,6 +394,7 @@ impl Producer {
                 self.finish_if_done(id);
             }
             ProducerCall::Partitions(topic) => {
+                self.net.forget_refusal(&topic);
                 self.net.want_topic(now, &topic);
                 self.counts.insert(id, (topic, now + self.options.client.request_timeout));
             }
@@ -459,6 +461,7 @@ impl Producer {
                         FailureKind::Timeout,
                         coded!("topicLate", "The topic did not appear in time."),
                     );
+                    let error = error.after(meta.and_then(|meta| meta.error));
                     answered.push((*id, Err(error.at(topic.as_str(), None))));
                 }
                 (None, None) => {}

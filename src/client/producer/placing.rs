@@ -10,8 +10,8 @@ use tabmq_base::config::BATCH_BYTES_MAX;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::TopicName;
-use tabmq_protocol::ErrorCode;
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, RecordHeader};
+use tabmq_protocol::{ApiKey, ErrorCode};
 
 use super::super::partitioner::partition_of_key;
 use super::super::{CallId, ClientError, FailureKind};
@@ -32,6 +32,7 @@ impl Producer {
     pub(super) fn place_waiting(&mut self, now: Instant) {
         let metadata = self.net.metadata_version();
         if self.tried.metadata != metadata {
+            self.fail_refused_topics();
             self.tried = Tried { metadata, ..Tried::default() };
         }
         // A call never overtakes an earlier call to the same topic.
@@ -81,7 +82,8 @@ impl Producer {
             let usable = match self.net.topic(&topic) {
                 Some(meta) => match meta.error {
                     Some(error) if !error.is_retriable() || self.stays_unknown(now, &call, error) => {
-                        call.error = Some(ClientError::protocol(error, None).at(topic.as_str(), None));
+                        let error = ClientError::protocol(error, None).to(ApiKey::Metadata);
+                        call.error = Some(error.at(topic.as_str(), None));
                         continue;
                     }
                     Some(_) => None,

@@ -21,7 +21,7 @@ use tabmq_base::coded;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::TopicName;
-use tabmq_protocol::{ApiKey, Response};
+use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::assignor::Assignment;
 use super::closing::Closing;
@@ -62,6 +62,10 @@ pub struct ShareConsumer {
     sessions: Sessions,
     poll: Option<Poll>,
     started: bool,
+    /// True once the host was told that the consumer can't continue. It fetches no more, but still acknowledges and leaves.
+    crashed: bool,
+    /// `Net::metadata_version` when the topics were last checked for errors.
+    checked: Option<u64>,
     closing: Option<Closing>,
     closed: bool,
 }
@@ -87,6 +91,7 @@ impl Client for ShareConsumer {
             self.on_response(now, tag, result);
         }
         if self.started {
+            self.check_topics();
             self.coordinator.find(now, &mut self.net);
             let host = HostState { closing: self.closing.is_some(), ..HostState::default() };
             self.in_group(now, |membership, turn| membership.act(turn, host));
@@ -101,7 +106,7 @@ impl Client for ShareConsumer {
         }
         let none = Assignment::new();
         let assigned = if self.closing.is_some() { &none } else { self.membership.assigned() };
-        self.sessions.act(now, &mut self.net, assigned, self.poll.is_some());
+        self.sessions.act(now, &mut self.net, assigned, self.poll.is_some() && !self.crashed);
         self.close_if_left(now);
     }
 
@@ -139,6 +144,8 @@ impl ShareConsumer {
             sessions: Sessions::new(options),
             poll: None,
             started: false,
+            crashed: false,
+            checked: None,
             closing: None,
             closed: false,
         }
@@ -157,6 +164,27 @@ impl ShareConsumer {
     /// True until the record of a delivery is finished, or its lock is known to be lost.
     pub fn is_locked(&self, delivery: u64) -> bool {
         self.sessions.lock(delivery).is_some()
+    }
+
+    /// See `Consumer::last_error`.
+    pub fn last_error(&self) -> Option<ErrorCode> {
+        self.net.last_error()
+    }
+
+    fn crash(&mut self, error: ClientError) {
+        if !std::mem::replace(&mut self.crashed, true) {
+            self.out.events.push_back(ConsumerEvent::Crashed(self.coordinator.name_in(error)));
+        }
+    }
+
+    fn check_topics(&mut self) {
+        if self.checked.replace(self.net.metadata_version()) == self.checked {
+            return;
+        }
+        let refusal = self.topics.iter().find_map(|topic| self.net.topic_refusal(topic));
+        if let Some(error) = refusal {
+            self.crash(error);
+        }
     }
 
     fn call(&mut self, now: Instant, id: CallId, call: ShareCall) {
@@ -180,7 +208,7 @@ impl ShareConsumer {
                 }
             }
             ShareCall::Start => {
-                self.started = true;
+                (self.started, self.crashed, self.checked) = (true, false, None);
                 self.join(now);
             }
             ShareCall::Poll { records_max, wait } => {
@@ -210,8 +238,16 @@ impl ShareConsumer {
         match tag.api {
             ApiKey::ShareFetch | ApiKey::ShareAcknowledge => {
                 self.sessions.on_response(now, &mut self.net, tag, result, &mut self.out);
+                if let Some(error) = self.sessions.failure.take() {
+                    self.crash(error);
+                }
             }
-            ApiKey::FindCoordinator => self.coordinator.on_response(now, &mut self.net, tag, result),
+            ApiKey::FindCoordinator => {
+                if let Some(error) = self.coordinator.on_response(now, &mut self.net, tag, result) {
+                    self.started = false;
+                    self.crash(error);
+                }
+            }
             _ => self.in_group(now, |membership, turn| membership.on_response(turn, tag, result)),
         }
     }
@@ -236,7 +272,8 @@ impl ShareConsumer {
                 Event::Heartbeat => ConsumerEvent::Heartbeat,
                 Event::Refused(error) => {
                     self.started = false;
-                    ConsumerEvent::Crashed(ClientError::refusal(error, ApiKey::ShareGroupHeartbeat))
+                    self.crash(error);
+                    continue;
                 }
                 // Only members of the classic protocol divide partitions.
                 Event::Assign { .. } => continue,

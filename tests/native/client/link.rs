@@ -8,7 +8,7 @@ use std::rc::Rc;
 use tabmq::client::*;
 use tabmq::protocol::frame::FrameReader;
 use tabmq::protocol::{
-    ApiKey, Request, RequestFrame, Response, decode_request, decode_response, encode_response,
+    ApiKey, ErrorCode, Request, RequestFrame, Response, decode_request, decode_response, encode_response,
 };
 use tabmq::sim::clients::Handle;
 use tabmq::time::{Duration, Instant, earliest};
@@ -62,6 +62,8 @@ impl Release {
     }
 }
 
+pub const REASON: &str = "The operator has forbidden this.";
+
 type Change = Box<dyn FnMut(&mut Response)>;
 
 /// What a test sets and sees.
@@ -75,6 +77,10 @@ pub struct Link {
     /// So many requests of this API are lost, each with all later ones of its connection.
     pub loses: Option<(ApiKey, u32)>,
     pub change: Option<Change>,
+    /// Every request of this API gets this error, with `REASON` if its response has a message.
+    pub refuses: Option<(ApiKey, ErrorCode)>,
+    /// The newest version of these APIs that the brokers offer; -1 for none.
+    pub newest: Vec<(ApiKey, i16)>,
     /// The time and the host of each connection.
     pub connects: Vec<(Instant, String)>,
     /// The host of the last request of each API.
@@ -95,6 +101,7 @@ impl Link {
     }
 
     fn check(&mut self, request: &RequestFrame) {
+        assert!(!self.newest.iter().any(|(api, newest)| *api == request.key && request.version > *newest));
         let Some(release) = self.release else { return };
         let RequestFrame { key, version, .. } = *request;
         assert!(version <= release.newest(key), "{release:?} has no {key:?} v{version}");
@@ -117,8 +124,25 @@ impl Link {
         }
     }
 
-    fn answer(&mut self, request: &Request, response: &mut Response) {
-        match (request, &mut *response, self.release) {
+    fn answer(&mut self, request: &RequestFrame, response: &mut Response) {
+        match (self.refuses.filter(|(api, _)| *api == request.key), &mut *response) {
+            // A broker that refuses topics still names the brokers.
+            (Some((_, error)), Response::Metadata(body)) => {
+                for topic in &mut body.topics {
+                    (topic.error_code, topic.partitions) = (error.code(), Vec::new());
+                }
+            }
+            (Some((_, error)), _) => *response = request.body.refuse(request.version, error, REASON),
+            (None, Response::ApiVersions(body)) => {
+                for (key, newest) in &self.newest {
+                    let offered = body.api_keys.iter_mut().filter(|api| api.api_key == *key as i16);
+                    offered.for_each(|api| (api.min_version, api.max_version) = (0, *newest));
+                }
+                body.api_keys.retain(|api| api.max_version >= 0);
+            }
+            _ => {}
+        }
+        match (&request.body, &mut *response, self.release) {
             (_, Response::ApiVersions(body), Some(release)) => {
                 for api in &mut body.api_keys {
                     let newest = api.api_key.try_into().map_or(i16::MAX, |key| release.newest(key));
@@ -198,7 +222,7 @@ impl<C: Client> Client for Linked<C> {
             let id = i32::from_be_bytes(frame[..4].try_into().unwrap());
             let request = self.asked.remove(&id).unwrap();
             let (_, mut response) = decode_response(request.key, request.version, frame).unwrap();
-            link.answer(&request.body, &mut response);
+            link.answer(&request, &mut response);
             let bytes = encode_response(request.version, id, response).unwrap();
             *at = (*at).max(now + link.delay);
             for piece in bytes.chunks(link.rate.unwrap_or(usize::MAX)) {

@@ -9,6 +9,7 @@ mod many_partitions;
 mod old_kafka;
 mod patience;
 mod producers;
+mod refusals;
 mod rig;
 mod shares;
 mod transactions;

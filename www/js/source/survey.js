@@ -6,6 +6,8 @@ import { ConfigResourceTypes, ConfigSource } from '../../sdk/index.js'
 
 /** The errors for something that was deleted between two requests. */
 const GONE = ['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND', 'TRANSACTIONAL_ID_NOT_FOUND']
+/** The errors for details that the page does without: sizes, reassignments and the quorum need a permission on the cluster. */
+const WITHHELD = ['CLUSTER_AUTHORIZATION_FAILED', 'UNSUPPORTED_VERSION']
 
 /**
  * Rejects if the cluster does not name its brokers and topics. Any other part is null if its request has failed;
@@ -18,7 +20,8 @@ export async function survey(admin, withConfigs) {
   const orNull = (answer) =>
     answer.catch((error) => {
       // An older Kafka lacks some APIs. The admin then rejects with this class.
-      if (!GONE.includes(error.type) && error.name !== 'KafkaJSNonRetriableError') failures.push(error)
+      if (![...GONE, ...WITHHELD].includes(error.type) && error.name !== 'KafkaJSNonRetriableError')
+        failures.push(error)
       return null
     })
   const [cluster, described] = await Promise.all([admin.describeCluster(), admin.describeTopics()])

@@ -190,13 +190,27 @@ export class TabmqStorageDeletedError extends KafkaJSNonRetriableError {
   }
 }
 
+/** True if an ACL forbids the request. @param {{ type?: string } | undefined} error */
+export const isDenial = (error) => String(error?.type).endsWith('_AUTHORIZATION_FAILED')
+
 /**
- * The message of a failure. If it is only Kafka's name of an error, the partition is added.
+ * The message of a failure. Kafka's name of the error and the resource come first, unless the broker's own sentence says
+ * enough. For a denial it is often just "Authorization failed.".
  * @param {any} failure of the Rust client
  */
-function wordsOf({ message, type, topic, partition }) {
-  if (topic === undefined || message !== type) return message
-  return `${message} (${topic}${partition === undefined ? '' : `-${partition}`})`
+function wordsOf({ message, type, topic, partition, coded }) {
+  if (type === undefined) return message
+  const { group, transactionalId } = coded?.values ?? {}
+  const place = partition === undefined ? topic : `${topic}-${partition}`
+  const resources = [
+    group !== undefined && `group '${group}'`,
+    transactionalId !== undefined && `transactional id '${transactionalId}'`,
+    topic !== undefined && (isDenial({ type }) ? `topic '${topic}'` : place),
+  ].filter(Boolean)
+  const named = resources.length > 0 ? `${type} (${resources.join(', ')})` : type
+  if (message === type) return named
+  const needsName = isDenial({ type }) || type === 'POLICY_VIOLATION' || (group ?? transactionalId) !== undefined
+  return needsName && !message.includes(type) ? `${named}: ${message}` : message
 }
 
 /** @type {Record<string, string>} */
@@ -210,7 +224,7 @@ const GROUP_REFUSALS = {
 /** Converts the failure with which a group refuses a member. @param {any} failure @param {string} [groupId] */
 export function groupError(failure, groupId) {
   const reason = GROUP_REFUSALS[failure.type]
-  return typed(reason ? { ...failure, message: `Group '${groupId}' ${reason}` } : failure)
+  return reason ? new KafkaJSProtocolError({ ...failure, message: `Group '${groupId}' ${reason}` }) : typed(failure)
 }
 
 /**

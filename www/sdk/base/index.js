@@ -39,6 +39,7 @@ export {
   creationError,
   flattened,
   groupError,
+  isDenial,
   messageOf,
   restored,
   topicExists,

@@ -35,7 +35,10 @@ export class Table {
       allowAutoTopicCreation: false,
       signal: this.#ending.signal,
     })
-    this.#consumer.on(this.#consumer.events.CRASH, ({ payload }) => payload.restart || this.#fail(payload.error))
+    this.#consumer.on(this.#consumer.events.CRASH, ({ payload: { error, restart } }) => {
+      // `ready` would wait for ever for a partition that can't be read.
+      if (!restart || (!this.#isReady && error.retriable === false)) this.#fail(error)
+    })
     const aborted = () => this.#end(signal?.reason)
     this.#unlisten = () => signal?.removeEventListener('abort', aborted)
     signal?.addEventListener('abort', aborted)

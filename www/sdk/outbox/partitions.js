@@ -21,8 +21,14 @@ const EARLIEST = '-2'
  * @property {import('../kafka/common/logger.js').Logger} log
  * @property {AbortSignal} signal aborted when the outbox stops
  * @property {() => void} changed is called when there may be records to send
- * @property {(error: Error) => void} failed is called when it is not known where to go on; that is asked again
+ * @property {(error: Error, what?: string) => void} failed is called when it is not known where to go on, or `what` has
+ *   failed; the request is repeated
  */
+
+/** The errors of a member whose group has moved on. */
+const OUTDATED = ['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']
+/** True if a broker would refuse the request again. @param {{ type?: string, retriable?: boolean }} error */
+const isRefusal = ({ type, retriable }) => type !== undefined && !retriable && !OUTDATED.includes(type)
 
 export class Partitions {
   #parts
@@ -149,7 +155,8 @@ export class Partitions {
     try {
       if (!undelivered || !(await this.#isCurrent(undelivered)) || isStale()) return
     } catch (error) {
-      this.#parts.log.info(`The topic is not known yet: ${error.message}`, { partition, error })
+      if (isRefusal(error)) this.#parts.failed(error)
+      else this.#parts.log.info(`The topic is not known yet: ${error.message}`, { partition, error })
       return sleep(PAUSE_MS, this.#parts.signal)
     }
     undelivered.add(messages)
@@ -189,8 +196,9 @@ export class Partitions {
           undelivered.deletedTo = Number(offset)
         }
       } catch (error) {
+        if (isRefusal(error)) this.#parts.failed(error, 'The progress was not saved')
         // For example while the group rebalances.
-        this.#parts.log.debug(`Not committed: ${error.message}`, { partition, error })
+        else this.#parts.log.debug(`Not committed: ${error.message}`, { partition, error })
         if (this.#parts.signal.aborted) break
         await sleep(PAUSE_MS, this.#parts.signal)
       }

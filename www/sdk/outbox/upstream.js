@@ -131,7 +131,7 @@ export class Upstream {
       log: this.#log,
       signal: this.#stopping.signal,
       changed: () => this.#go(),
-      failed: (error) => this.#troubled('It is not known yet where to go on', error),
+      failed: (error, what = 'It is not known yet where to go on') => this.#troubled(what, error),
     })
     closed.addEventListener('abort', () => this.#end(), { signal: this.#stopping.signal })
     this.topic = topic

@@ -103,11 +103,14 @@ pub(super) fn delete(groups: &[String]) -> Request {
 }
 
 pub(super) fn remove_members(group: &str, members: &[String], reason: &str) -> Request {
+    // Before version 3, a request names one member.
+    let first = members.first().map(|member| text(member)).unwrap_or_default();
     let members = members
         .iter()
         .map(|member| MemberIdentity::default().with_member_id(text(member)).with_reason(Some(text(reason))));
     LeaveGroupRequest::default()
         .with_group_id(messages::GroupId(text(group)))
+        .with_member_id(first)
         .with_members(members.collect())
         .into()
 }

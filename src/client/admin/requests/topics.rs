@@ -52,7 +52,12 @@ pub(super) fn create(topics: &[NewTopic], validate_only: bool) -> Request {
 
 pub(super) fn delete(topics: &[String]) -> Request {
     let states = topics.iter().map(|t| DeleteTopicState::default().with_name(Some(wire_topic(t))));
-    DeleteTopicsRequest::default().with_topics(states.collect()).with_timeout_ms(PATIENCE_MS).into()
+    DeleteTopicsRequest::default()
+        .with_topics(states.collect())
+        // Before version 6.
+        .with_topic_names(topics.iter().map(|topic| wire_topic(topic)).collect())
+        .with_timeout_ms(PATIENCE_MS)
+        .into()
 }
 
 pub(super) fn create_partitions(topics: &[NewPartitions], validate_only: bool) -> Request {

@@ -121,6 +121,11 @@ impl Transactions {
         TransactionalId(StrBytes::from_string(self.options.id.clone()))
     }
 
+    /// Names the transactional id in an error.
+    pub(super) fn name_in(&self, error: ClientError) -> ClientError {
+        self.coordinator.name_in(error)
+    }
+
     pub(super) fn protocol(&self) -> TransactionProtocol {
         if self.classic.is_some() { TransactionProtocol::Classic } else { TransactionProtocol::V2 }
     }

@@ -12,7 +12,7 @@ use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
 use super::super::super::coordinator::Turn;
 use super::super::super::net::{Backoff, Lane, Pace, RETRY, Tag, TransactionProtocol};
-use super::super::super::transactional::{Writer, error_of, version_max};
+use super::super::super::transactional::{Writer, failure_of, version_max};
 use super::super::super::{CallId, ClientError, FailureKind, NetError, wire_topic};
 use super::super::{Place, Producer, ProducerReply};
 use super::{Asked, Classic, GroupOffsets, Participant, Phase, Transactions, aborted};
@@ -126,29 +126,32 @@ impl Producer {
     /// Fails the calls whose deadline has passed.
     fn expire_transaction(&mut self, now: Instant) {
         let Some(txns) = &mut self.transactions else { return };
-        let late = match txns.last_error {
+        let last_error = txns.last_error;
+        let net = &self.net;
+        let late = || match last_error {
             Some(error) => ClientError::protocol(error, None),
             None => ClientError::of(
                 FailureKind::Timeout,
                 coded!("txnLate", "The transaction coordinator did not answer in time."),
-            ),
+            )
+            .after(net.last_error()),
         };
         if let Some((call, _)) = txns.beginning.take_if(|(_, at)| *at <= now) {
-            self.out.reply(call, Err(late.clone()));
+            self.out.reply(call, Err(late()));
         }
         while let Some(call) =
             txns.offsets.front().filter(|first| first.deadline <= now).map(|first| first.call)
         {
             txns.forget(|asked| *asked == Asked::Offsets);
             txns.offsets.pop_front();
-            txns.failed.get_or_insert_with(|| late.clone());
-            self.out.reply(call, Err(late.clone()));
+            txns.failed.get_or_insert_with(late);
+            self.out.reply(call, Err(late()));
         }
         // An open transaction stays open: `End` may be called again.
         if txns.ending.is_some_and(|(.., at)| at <= now) {
             let is_open = txns.phase == Phase::Open;
             txns.forget(|asked| is_open && matches!(asked, Asked::End | Asked::Hold(_)));
-            self.answer_end(Some(late));
+            self.answer_end(Some(late()));
         }
     }
 
@@ -161,12 +164,19 @@ impl Producer {
     ) -> Option<Result<Response, NetError>> {
         let Some(txns) = &mut self.transactions else { return Some(result) };
         let of_offsets = txns.offsets.front_mut().map(|sending| &mut sending.coordinator);
-        let finding = match of_offsets.filter(|coordinator| coordinator.finds(tag)) {
+        let of_offsets = of_offsets.filter(|coordinator| coordinator.finds(tag));
+        let is_of_group = of_offsets.is_some();
+        let finding = match of_offsets {
             None if txns.coordinator.finds(tag) => Some(&mut txns.coordinator),
             found => found,
         };
         if let Some(coordinator) = finding {
-            coordinator.on_response(now, &mut self.net, tag, result);
+            let failure = coordinator.on_response(now, &mut self.net, tag, result)?;
+            // The step that waits for this coordinator fails as if it had got the error itself.
+            let asked = txns.asked.is_none().then(|| self.next_step())??;
+            if (asked == Asked::Offsets) == is_of_group {
+                self.transaction_refused(now, asked, failure);
+            }
             return None;
         }
         let Some((_, asked)) = txns.asked.take_if(|(asked, _)| *asked == tag) else { return Some(result) };
@@ -175,9 +185,18 @@ impl Producer {
         }
         // No request to add something has succeeded, so the coordinator may have nothing to abort.
         let is_empty = asked == Asked::End && txns.classic.as_ref().is_some_and(Classic::is_empty);
-        match error_of(&result).filter(|error| !(is_empty && *error == ErrorCode::InvalidTxnState)) {
+        let failure = failure_of(&self.net, tag.api, &result);
+        match failure.filter(|error| !(is_empty && error.code() == Some(ErrorCode::InvalidTxnState))) {
             None => self.transaction_answered(asked, result),
-            Some(error) => self.transaction_refused(now, asked, error, ClientError::refusal(error, tag.api)),
+            Some(failure) => {
+                let failure = match (failure.code(), txns.offsets.front()) {
+                    (Some(ErrorCode::GroupAuthorizationFailed), Some(sending)) => {
+                        sending.coordinator.name_in(failure)
+                    }
+                    _ => txns.name_in(failure),
+                };
+                self.transaction_refused(now, asked, failure);
+            }
         }
         None
     }
@@ -232,9 +251,10 @@ impl Producer {
         }
     }
 
-    fn transaction_refused(&mut self, now: Instant, asked: Asked, error: ErrorCode, failure: ClientError) {
+    fn transaction_refused(&mut self, now: Instant, asked: Asked, failure: ClientError) {
         let Some(txns) = &mut self.transactions else { return };
-        txns.last_error = Some(error);
+        let error = failure.code().unwrap_or(ErrorCode::UnsupportedVersion);
+        txns.last_error = Some(error).filter(|error| error.is_retriable());
         let coordinator = match asked {
             Asked::Offsets => txns.offsets.front_mut().map(|sending| &mut sending.coordinator),
             _ => Some(&mut txns.coordinator),

@@ -15,8 +15,9 @@ use tabmq_protocol::{ErrorCode, Response};
 
 use super::super::assignor::Assignment;
 use super::super::consumer::ConsumerEvent;
+use super::super::error::Reaction;
 use super::super::net::{Net, RETRY, Tag};
-use super::super::{CallId, ClientError, NetError};
+use super::super::{CallId, ClientError, NetError, Resource};
 use super::Out;
 use super::api::{Outcome, ShareBatch, ShareOptions, ShareReply};
 use super::locks::{Lock, Partition, Place};
@@ -32,9 +33,9 @@ const UNREADABLE_PAUSE: Duration = Duration::from_secs(1);
 struct Answer {
     partition: Partition,
     /// Why there are no records.
-    error: Option<ErrorCode>,
+    error: Option<ClientError>,
     /// Why the acknowledgements have failed.
-    ack_error: Option<ErrorCode>,
+    ack_error: Option<ClientError>,
     records: Bytes,
     acquired: Vec<AcquiredRecords>,
 }
@@ -58,6 +59,8 @@ pub(super) struct Sessions {
     lock_time: Duration,
     /// False after a broker that has no renewals: they came later than share groups (KIP-1222).
     renews: bool,
+    /// Why no fetch will work. The consumer takes it, and stops.
+    pub failure: Option<ClientError>,
 }
 
 impl Sessions {
@@ -74,6 +77,7 @@ impl Sessions {
             next_delivery: 0,
             lock_time: LOCK_TIME,
             renews: true,
+            failure: None,
         }
     }
 
@@ -199,15 +203,17 @@ impl Sessions {
             return;
         };
         let (broker, Some(mut flight)) = (*broker, session.in_flight.take()) else { return };
+        let failure = |code, message: Option<&str>| {
+            ErrorCode::try_from_code(code).map(|error| ClientError::protocol(error, message).to(tag.api))
+        };
         let (error, lock_ms, answers) = match result {
             Ok(Response::ShareFetch(body)) => {
-                let error = ErrorCode::try_from_code(body.error_code);
-                let error = error.map(|error| ClientError::protocol(error, body.error_message.as_deref()));
+                let error = failure(body.error_code, body.error_message.as_deref());
                 let answers = body.responses.into_iter().flat_map(|topic| {
                     topic.partitions.into_iter().map(move |data| Answer {
                         partition: (topic.topic_id, data.partition_index),
-                        error: ErrorCode::try_from_code(data.error_code),
-                        ack_error: ErrorCode::try_from_code(data.acknowledge_error_code),
+                        error: failure(data.error_code, data.error_message.as_deref()),
+                        ack_error: failure(data.acknowledge_error_code, None),
                         records: data.records,
                         acquired: data.acquired_records,
                     })
@@ -215,13 +221,12 @@ impl Sessions {
                 (error, body.acquisition_lock_timeout_ms, answers.collect::<Vec<Answer>>())
             }
             Ok(Response::ShareAcknowledge(body)) => {
-                let error = ErrorCode::try_from_code(body.error_code);
-                let error = error.map(|error| ClientError::protocol(error, body.error_message.as_deref()));
+                let error = failure(body.error_code, body.error_message.as_deref());
                 let answers = body.responses.into_iter().flat_map(|topic| {
                     topic.partitions.into_iter().map(move |data| Answer {
                         partition: (topic.topic_id, data.partition_index),
                         error: None,
-                        ack_error: ErrorCode::try_from_code(data.error_code),
+                        ack_error: failure(data.error_code, None),
                         records: Bytes::new(),
                         acquired: Vec::new(),
                     })
@@ -233,7 +238,7 @@ impl Sessions {
                 self.renews = false;
                 for (call, place) in flight.calls {
                     match flight.acks.get(&place) {
-                        Some(&RENEW) => out.reply(call, Err(ClientError::from(&error))),
+                        Some(&RENEW) => out.reply(call, Err(net.failure(&error))),
                         _ => session.calls.push((call, place)),
                     }
                 }
@@ -242,13 +247,14 @@ impl Sessions {
                 }
                 return;
             }
-            Err(error) => (Some(ClientError::from(&error)), 0, Vec::new()),
+            Err(error) => (Some(net.failure(&error)), 0, Vec::new()),
             Ok(_) => return,
         };
         if lock_ms > 0 {
             self.lock_time = Duration::from_millis(lock_ms as u64);
         }
         if let Some(error) = error {
+            let error = error.about(Resource::Group(self.options.group_id.clone()));
             flight.acks.retain(|_, ack| *ack != RENEW);
             let lost = session.lose().into_iter().chain(flight.acks);
             let calls = std::mem::take(&mut session.calls).into_iter().chain(flight.calls);
@@ -259,7 +265,7 @@ impl Sessions {
             self.not_acknowledged(lost.collect(), &error, out);
             net.refresh(now);
             if !error.retriable() {
-                out.events.push_back(ConsumerEvent::Crashed(error));
+                self.failure = Some(error);
             }
             return;
         }
@@ -286,8 +292,7 @@ impl Sessions {
         out: &mut Out,
     ) {
         let partition = answer.partition;
-        if let Some(error) = answer.ack_error {
-            let error = ClientError::protocol(error, None);
+        if let Some(error) = answer.ack_error.clone() {
             let mut failed = Acks::new();
             flight.acks.retain(|place, ack| {
                 let fails = place.0 == partition;
@@ -326,11 +331,14 @@ impl Sessions {
                     session.unread.push_back(unread);
                 }
             }
-            Some(error) if error.is_retriable() && error != ErrorCode::CorruptMessage => {
+            Some(error) if error.retriable() && error.code() != Some(ErrorCode::CorruptMessage) => {
                 net.refresh(now);
                 self.paused.insert(partition, now + 2 * RETRY);
             }
-            Some(error) => self.fail(now, partition, ClientError::protocol(error, None), out),
+            Some(error) if error.reaction() == Reaction::Stop => {
+                self.failure = Some(self.at(error, partition))
+            }
+            Some(error) => self.fail(now, partition, error, out),
         }
     }
 

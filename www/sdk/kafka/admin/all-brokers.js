@@ -1,4 +1,5 @@
 // A call that changes metadata resolves when the controller has the change. Other brokers get it a moment later.
+import { isDenial } from '../../base/index.js'
 import { sleep } from '../../platform/index.js'
 import { Admin } from './admin.js'
 
@@ -20,15 +21,22 @@ export async function askUntil(ask, pauseMs) {
 }
 
 /**
- * As `askUntil`, for all brokers that the cluster lists. The answer of a failed call is null.
+ * As `askUntil`, for all brokers that the cluster lists. The answer of a failed call is null. If an ACL forbids
+ * the question, waiting would not help, and this resolves with false at once.
  * @template T @param {Admin} admin @param {(broker: Admin) => Promise<T>} ask
  * @param {(answers: (T | null)[]) => boolean} areWanted
  */
-export function askAllUntil(admin, ask, areWanted) {
-  return askUntil(async (deadline) => {
+export async function askAllUntil(admin, ask, areWanted) {
+  let isDenied = false
+  const failed = (/** @type {{ type?: string }} */ error) => {
+    isDenied ||= isDenial(error)
+    return null
+  }
+  const hasEnded = await askUntil(async (deadline) => {
     const each = (await admin.describeCluster()).brokers.map((broker) => Admin.ofBroker(admin, broker, deadline))
-    const answers = await Promise.all(each.map((one) => ask(one).catch(() => null)))
+    const answers = await Promise.all(each.map((one) => ask(one).catch(failed)))
     for (const one of each) one.disconnect().catch(() => {})
-    return areWanted(answers)
+    return isDenied || areWanted(answers)
   }, PAUSE_MS)
+  return hasEnded && !isDenied
 }

@@ -1,5 +1,5 @@
 // Brings topics into the form that a program wants: creates those that are missing, and changes others where Kafka can.
-import { TabmqOptionError } from '../../base/index.js'
+import { TabmqOptionError, isDenial } from '../../base/index.js'
 
 /** Kafka's number for topics among resources. */
 const TOPIC = 2
@@ -11,7 +11,7 @@ const PAUSE_MS = 10
 
 /**
  * @typedef {import('../../index.js').TopicSpec} TopicSpec
- * @typedef {Pick<import('../../index.js').Admin, 'createTopics' | 'fetchTopicMetadata' | 'createPartitions' | 'alterConfigs'>}
+ * @typedef {Pick<import('../../index.js').Admin, 'createTopics' | 'listTopics' | 'fetchTopicMetadata' | 'createPartitions' | 'alterConfigs'>}
  *   Admin
  */
 
@@ -23,7 +23,7 @@ const PAUSE_MS = 10
  */
 export async function ensureTopics(admin, { topics, timeout, signal }) {
   // Other tabs may do the same at this moment, so it is not asked first which topics exist.
-  if (await admin.createTopics({ topics, signal })) return
+  if (await create(admin, topics, signal)) return
   const deadline = Date.now() + timeout
   let areConfigured = false
   for (;;) {
@@ -38,6 +38,21 @@ export async function ensureTopics(admin, { topics, timeout, signal }) {
       if (!BEHIND.includes(error.type) || Date.now() > deadline) throw error
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
     }
+  }
+}
+
+/**
+ * As `createTopics`, but a topic that exists needs no permission to create it.
+ * @param {Admin} admin @param {TopicSpec[]} topics @param {AbortSignal | undefined} signal
+ */
+async function create(admin, topics, signal) {
+  try {
+    return await admin.createTopics({ topics, signal })
+  } catch (error) {
+    if (!error.errors?.some(isDenial)) throw error
+    const known = new Set(await admin.listTopics())
+    if (error.errors.every((/** @type {{ topic: string }} */ { topic }) => known.has(topic))) return false
+    throw error
   }
 }
 

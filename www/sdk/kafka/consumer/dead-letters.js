@@ -28,7 +28,7 @@ export class DeadLetters {
   /** The topics that exist. @type {Set<string>} */ #topics = new Set()
 
   /**
-   * @param {Pick<import('../../index.js').Admin, 'createTopics' | 'describeConfigs' | 'disconnect'>} admin
+   * @param {Pick<import('../../index.js').Admin, 'createTopics' | 'describeConfigs' | 'listTopics' | 'disconnect'>} admin
    * @param {Pick<import('../../index.js').Producer, 'send' | 'disconnect'>} producer
    */
   constructor(admin, producer) {
@@ -49,9 +49,9 @@ export class DeadLetters {
       const [{ configEntries }] = (await this.#admin.describeConfigs({ resources: [resource] })).resources
       await create([{ name: BATCH_BYTES, value: String(Number(configEntries[0].configValue) + HEADERS_BYTES) }])
     } catch (error) {
-      // A real Kafka may not allow this client to read the config, or to raise it.
+      // A real Kafka may not allow this client to read the config, to raise it, or to create a topic that exists.
       if (error.code === undefined || error.retriable) throw error
-      await create([])
+      if (!(await this.#admin.listTopics()).includes(topic)) await create([])
     }
     this.#topics.add(topic)
   }

@@ -2,6 +2,7 @@
 import {
   KafkaJSNonRetriableError,
   KafkaJSSASLAuthenticationError,
+  KafkaJSTimeout,
   TabmqStorageDeletedError,
   coded,
   messageOf,
@@ -14,6 +15,13 @@ const FAULTS = [TabmqStorageDeletedError, KafkaJSSASLAuthenticationError]
 
 export const stoppedEarly = () =>
   new KafkaJSNonRetriableError(coded('closedFirst', 'The consumer was stopped before it was in its group'))
+
+/**
+ * The error of a run that has not begun in time.
+ * @param {import('../../base/coded.js').Coded} said @param {string | undefined} lastError that the consumer has retried
+ */
+export const startedLate = (said, lastError) =>
+  new KafkaJSTimeout(lastError ? { ...said, text: `${said.text}. The last error was ${lastError}` } : said)
 
 /**
  * @template Run @template Options

@@ -61,6 +61,8 @@ export class Failures {
         await this.#letters.write(deadLetterTopic, message, { topic, partition, group: groupId, tries, error })
       } catch (failure) {
         this.#log.error(`A dead letter was not written: ${failure.message}`, { ...facts, error: failure })
+        if (failure.retriable === false && failure.type)
+          this.#events.emit(EVENTS.CRASH, { error: failure, groupId, restart: true })
         await sleep(PAUSE_MS, signal)
         return false
       }

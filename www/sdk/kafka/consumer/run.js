@@ -9,7 +9,6 @@ import {
   KafkaJSNonRetriableError,
   KafkaJSNumberOfRetriesExceeded,
   KafkaJSProtocolError,
-  KafkaJSTimeout,
   RejectError,
   TabmqOptionError,
   coded,
@@ -24,7 +23,7 @@ import { Backoff, isRecoverable, unpack } from '../common/index.js'
 import { decoded } from './decoding.js'
 import { EVENTS } from './events.js'
 import { InHand } from './in-flight-batch.js'
-import { stoppedEarly } from './lifecycle.js'
+import { startedLate, stoppedEarly } from './lifecycle.js'
 
 /** Default of autoCommitInterval, in ms. */
 const AUTO_COMMIT_MS = 100
@@ -156,7 +155,9 @@ export class ConsumerRun {
         .map(([topic]) => topic)
       if (topics.length > 0) await asking(() => this.#host.subscribe(topics, beginning), signal)
     }
-    await asking(() => this.#host.start(), signal)
+    // The topics' metadata may be there already, and end the run at once.
+    await asking(() => this.#host.start(), signal).catch((error) => Promise.reject(this.#failure ?? error))
+    if (this.#failure) throw this.#failure
     signal.throwIfAborted()
     const joined = new Promise((resolve, reject) => {
       this.#joining = { resolve: () => resolve(undefined), reject }
@@ -164,7 +165,7 @@ export class ConsumerRun {
     const late = setTimeout(
       () =>
         this.#fail(
-          new KafkaJSTimeout(
+          startedLate(
             this.#groupId
               ? coded('notJoined', "Group '{group}' had no place for this consumer within {seconds} s", {
                   group: this.#groupId,
@@ -174,6 +175,7 @@ export class ConsumerRun {
                   topics: [...this.#parts.topics.keys()],
                   seconds: patience / 1000,
                 }),
+            this.#host.lastError(),
           ),
         ),
       patience,

@@ -4,7 +4,6 @@
 import { ShareConsumerHost } from '../../tabmq.js'
 import {
   KafkaJSNonRetriableError,
-  KafkaJSTimeout,
   RejectError,
   TabmqOptionError,
   coded,
@@ -14,7 +13,7 @@ import {
 } from '../../base/index.js'
 import { asking, endWith, whileOpen, within } from '../../platform/index.js'
 import { unpack } from '../common/index.js'
-import { SHARE_EVENTS as EVENTS, decoded, stoppedEarly } from '../consumer/index.js'
+import { SHARE_EVENTS as EVENTS, decoded, startedLate, stoppedEarly } from '../consumer/index.js'
 import { Accepts } from './accepts.js'
 import { ShareFailures } from './failures.js'
 import { Pace } from './fetch-size.js'
@@ -116,17 +115,18 @@ export class ShareRun {
     if (this.#parts.fromBeginning) await beginAtEarliest(this.#parts.shared, groupId)
     if (!this.#isStopping) await asking(() => this.#host.subscribe(this.#parts.topics))
     if (!this.#isStopping) await asking(() => this.#host.start())
-    if (this.#isStopping) throw stoppedEarly()
+    if (this.#isStopping) throw this.#failure ?? stoppedEarly()
     const joined = new Promise((resolve, reject) => {
       this.#joining = { resolve: () => resolve(undefined), reject }
     })
     if (this.#parts.options.eachMessage) this.#consume()
     const late = () =>
-      new KafkaJSTimeout(
+      startedLate(
         coded('notJoined', "Group '{group}' had no place for this consumer within {seconds} s", {
           group: groupId,
           seconds: patience / 1000,
         }),
+        this.#host.lastError(),
       )
     try {
       await within(patience, joined, late)

@@ -1,0 +1,45 @@
+//! What a client remembers of failures, to explain why a call is unsupported or has timed out.
+
+use tabmq_base::sorted::SortedMap;
+use tabmq_protocol::{ApiKey, ErrorCode, Response};
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Errors {
+    /// Why the last request of an API could not be sent in any version.
+    pub unsupported: SortedMap<ApiKey, String>,
+    /// The last retriable error of a request that prepares a client's work, until a request of that API succeeds.
+    pub retried: Option<(ApiKey, ErrorCode)>,
+}
+
+impl Errors {
+    pub fn note(&mut self, response: &Response) {
+        let code = match response {
+            Response::FindCoordinator(body) => body.error_code,
+            Response::InitProducerId(body) => body.error_code,
+            Response::JoinGroup(body) => body.error_code,
+            Response::SyncGroup(body) => body.error_code,
+            Response::ConsumerGroupHeartbeat(body) => body.error_code,
+            Response::ShareGroupHeartbeat(body) => body.error_code,
+            Response::OffsetFetch(body) if body.error_code != 0 => body.error_code,
+            Response::OffsetFetch(body) => {
+                first(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code))
+            }
+            Response::OffsetCommit(body) => {
+                first(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code))
+            }
+            Response::ListOffsets(body) => {
+                first(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code))
+            }
+            _ => return,
+        };
+        match ErrorCode::try_from_code(code).filter(|error| error.is_retriable()) {
+            Some(error) => self.retried = Some((response.key(), error)),
+            None => self.retried = self.retried.filter(|(api, _)| *api != response.key()),
+        }
+    }
+}
+
+fn first(mut codes: impl Iterator<Item = i16>) -> i16 {
+    codes.find(|code| *code != 0).unwrap_or(0)
+}
