@@ -8,7 +8,10 @@ import type { Cluster } from './index.js'
  * @throws TabmqOptionError for wrong options or definitions; TabmqStartError if the server fails or is not ready in time
  */
 export function openQueues(cluster: Cluster, options?: QueuesOptions): Promise<Queues>
-/** In Node: starts a queue server that keeps its journal in a Kafka cluster that tabmq does not run. */
+/**
+ * In Node: starts a queue server that keeps its journal in a Kafka cluster that tabmq does not run. It takes over from a
+ * running server, unless it is a standby. If it can't start, the running server goes on. See JOURNAL.md.
+ */
 export function openQueues(options: JournalOptions): Promise<Queues>
 
 /**
@@ -52,6 +55,13 @@ export interface JournalOptions extends QueuesOptions {
   ssl?: boolean | object
   /** The login, as for `connectKafka`. */
   sasl?: import('./index.js').SaslOptions
+  /**
+   * Waits while another server is active, takes over when that one ends, and waits again if it is replaced. `openQueues`
+   * then also resolves in the state `standby`. Default: false.
+   */
+  standby?: boolean
+  /** A standby takes over after this long without a heartbeat of this server, in ms: 500 to 1800000. Default: 6000. */
+  sessionTimeout?: number
 }
 
 /** The lists of RabbitMQ's definitions.json. */
@@ -69,14 +79,15 @@ export interface Definitions {
 /**
  * - `loading`: the server reads its journal. Connections and requests wait.
  * - `blocked`: it serves consumers, but publishers wait. The reason is `diskFull`, `unavailable` or `lowMemory`.
+ * - `standby`: only with that option. It waits for the given reason. Connections are closed at once, and requests get 503.
  * - `killed`: by `kill()`. Connections are closed at once, and requests get status 503.
  * - `failed`: the same, for the given reason. `start()` tries again.
  */
-export type QueuesState = 'loading' | 'running' | 'blocked' | 'killed' | 'failed' | 'closed'
+export type QueuesState = 'loading' | 'running' | 'blocked' | 'standby' | 'killed' | 'failed' | 'closed'
 
 export interface StateChange {
   state: QueuesState
-  /** For `blocked` and `failed`; for `loading`, why the last server has ended, or what this one waits for. */
+  /** For `blocked`, `standby` and `failed`; for `loading`, why the last server has ended, or what this one waits for. */
   reason: string | undefined
 }
 

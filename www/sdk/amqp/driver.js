@@ -1,6 +1,6 @@
 // Runs the queue server in its worker: collects inputs, gives all that have arrived together to one turn, and carries
 // out the outputs.
-import { QueueServer } from '../queues.js'
+import { JournalSharing, QueueServer } from '../queues.js'
 import { placeAt } from '../base/index.js'
 import { nextTask } from '../platform/index.js'
 import { BlockLog } from './block-log.js'
@@ -8,6 +8,7 @@ import { BrokerPorts } from './broker-ports.js'
 import { ClientPorts } from './client-ports.js'
 import { DropLog } from './drop-log.js'
 import { progressOf } from './load-progress.js'
+import { Sharing } from './sharing.js'
 
 /** Timers of more than 2^31 ms fire at once. */
 const WAIT_MS_MAX = 60000
@@ -37,7 +38,8 @@ export class Driver {
   #drops = new DropLog()
   #blocks = new BlockLog()
   #damageCount = 0
-  #isRemote
+  /** @type {Sharing | undefined} */ #sharing
+  #isLoaded = false
   /** @type {MessagePort | undefined} */ #acceptor
   /** Takes the response, by request. @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */
   #requests = new Map()
@@ -51,7 +53,6 @@ export class Driver {
   constructor({ journal, cacheBytes }, memory, post) {
     this.#memory = memory
     this.#post = post
-    this.#isRemote = Boolean(journal.tcp)
     const take = this.#take.bind(this)
     this.#clients = new ClientPorts(take)
     this.#brokers = new BrokerPorts(journal, take, post, (reason) => this.#end({ cause: 'unreachable', reason }))
@@ -59,7 +60,13 @@ export class Driver {
     const hosts = places.map(([host]) => host)
     const ports = Uint16Array.from(places, ([, port]) => port)
     const seed = Number(crypto.getRandomValues(new BigUint64Array(1))[0] >> 11n)
-    this.#server = new QueueServer(now(), hosts, ports, seed, cacheBytes, this.#sink())
+    const { sharing } = journal
+    const shared =
+      sharing &&
+      new JournalSharing(sharing.isStandby, sharing.sessionTimeout, sharing.definitions, sharing.refusesGuest)
+    this.#sharing = sharing && new Sharing(take, post)
+    this.#brokers.wasReached = sharing?.isPatient ?? false
+    this.#server = new QueueServer(now(), hosts, ports, seed, cacheBytes, this.#sink(), shared)
     this.#take((server, at) => server.tick(at))
   }
 
@@ -93,6 +100,10 @@ export class Driver {
         this.#isPaused = message.isPaused
         this.#take((server, at) => server.tick(at))
         return this.#post({ type: 'paused' })
+      case 'admit':
+      case 'decline':
+      case 'pong':
+        return this.#sharing?.heard(message)
       case 'shutDown':
         this.#isPaused = false
         return this.#take((server, at) => server.shutDown(at))
@@ -157,7 +168,7 @@ export class Driver {
   /** @param {{ state: 'loading' | 'running' | 'blocked' | 'fenced' | 'failed' | 'stopped', reason?: string }} change */
   #changed({ state, reason }) {
     if (state === 'fenced' || state === 'failed' || state === 'stopped') return this.#end({ cause: state, reason })
-    if (state !== 'loading') this.#brokers.wasReached = true
+    if (state !== 'loading') this.#isLoaded = this.#brokers.wasReached = true
     this.#blocks.changed(state, reason)
     this.#post({ type: 'state', state, reason })
   }
@@ -191,13 +202,15 @@ export class Driver {
       for (const input of inputs) input(this.#server, at)
       this.#schedule(this.#server.turn(at) ?? Infinity)
       for (let text; (text = this.#server.nextWarning());) this.#post({ type: 'warning', text })
-      if (!this.#brokers.wasReached) this.#tellObstacle()
+      if (!this.#isLoaded && !this.#isEnded) this.#followStart()
     } catch (error) {
       this.#end({ cause: 'crashed', reason: this.#reasonOf(error) })
     }
   }
 
-  #tellObstacle() {
+  #followStart() {
+    this.#sharing?.follow(this.#server)
+    if (this.#sharing?.reason !== undefined) return void (this.#brokers.wasReached = true)
     const obstacle = this.#server.obstacle()
     const reason = obstacle ?? progressOf(this.#brokers.received)
     if (reason === this.#obstacle) return
@@ -205,7 +218,7 @@ export class Driver {
     if (!reason) return
     this.#post({ type: 'state', state: 'loading', reason })
     // `openQueues` has not returned, so nobody listens yet. And tabmq's own brokers only lack each other for a while.
-    if (this.#isRemote && obstacle) console.warn(`tabmq: the queue server waits, because ${reason}`)
+    if (this.#sharing && obstacle) console.warn(`tabmq: the queue server waits, because ${reason}`)
   }
 
   /** An earlier timer stays, and its tick leads to the next one: cheaper than a new timer in each turn. @param {number} at */
@@ -232,6 +245,7 @@ export class Driver {
     if (this.#isEnded) return
     this.#isEnded = true
     clearTimeout(this.#timer)
+    this.#sharing?.stop()
     this.#drops.flush()
     this.#clients.hangUp()
     this.#post({ type: 'ended', ...ending })

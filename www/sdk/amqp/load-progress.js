@@ -2,6 +2,11 @@
 
 const STEP_MIB = 8
 const PREFIX = 'its journal is being loaded, and '
+/** A server that gives up after its fence leaves no server running, so from then on it gets at least this time, in ms. */
+const TAKING_MS_MIN = 60000
+
+/** The reason of the state `loading` once a server may fence another. */
+export const TAKING = 'it is taking the journal'
 
 /** The reason of the state `loading` after so many bytes from the brokers; none before the first step. @param {number} bytes */
 export function progressOf(bytes) {
@@ -17,7 +22,8 @@ export function loadTimer(timeout, end) {
     stop,
     /** @param {string | undefined} reason the new reason of the state `loading` */
     changed(reason) {
-      if (!reason?.startsWith(PREFIX)) return
+      if (reason === TAKING) timeout = Math.max(timeout, TAKING_MS_MIN)
+      else if (!reason?.startsWith(PREFIX)) return
       stop()
       timer = setTimeout(end, timeout)
     },

@@ -1,7 +1,7 @@
 // The messages between the tabs that have opened the queues, the tab that hosts the queue server, and the server's
 // worker. Those between tabs pass through the cluster's owner (tabs/queue-router.js). A transferred port is beside the
 // message.
-import type { JournalDamage, Protocol, QueuesState, StateChange, StompDialect } from '../amqp.js'
+import type { JournalDamage, Protocol, Queues, QueuesState, StateChange, StompDialect } from '../amqp.js'
 
 /** A request of the management API. `body` is JSON, or empty. */
 export interface ApiRequest {
@@ -78,6 +78,28 @@ export type Incoming = FromRouter | FromHost | (ToHost & { from: string })
 export interface Journal {
   servers: string[]
   tcp?: { ssl: import('../node/ports/tcp.js').Tls; sasl?: import('../index.js').SaslOptions }
+  /** With `tcp`. See `Sharing` in src/queue-server. `isPatient`: it also waits for brokers that it has never reached. */
+  sharing?: {
+    isStandby: boolean
+    sessionTimeout: number
+    definitions: string | undefined
+    refusesGuest: boolean
+    isPatient: boolean
+  }
+}
+
+/** The command, which has the ports of a server that shares its journal. */
+export interface JournalHost {
+  /** True if the server must not start while guest has the password guest. */
+  refusesGuest: boolean
+  /** The server is about to take the journal. Resolves with where clients find it, or rejects with why it must wait. */
+  admit(): Promise<string>
+  /** The server is ready for clients. */
+  serve(queues: Queues): Promise<void>
+  /** A server that was admitted has ended. */
+  release(): void
+  /** Prints a warning about the definitions. */
+  warn(text: string): void
 }
 
 /** What the queues need of a cluster's tab (tabs/queue-link.js), or of a process with only a journal. */
@@ -95,6 +117,8 @@ export interface Link {
   /** Calls `changed` with false when the cluster's owner is gone, and with true when there is a new one. */
   watch(changed: (hasOwner: boolean) => void): () => void
   journal(): Journal
+  /** If other processes may use the journal too. `hasStarted`: a server has run, or waited as a standby. */
+  sharing?: { isStandby: boolean; hasStarted: boolean; host: JournalHost | undefined }
   /** Gives a broker its end of a connection of the worker. The returned port gets `null` when the broker has ended. */
   connect(host: string, port: number, end: MessagePort): MessagePort
   /** Closes the worker's connections to brokers. */
@@ -138,6 +162,10 @@ export type ToWorker =
   | { type: 'brokerClosed'; conn: number }
   /** A paused server takes no inputs. The response is `paused`. */
   | { type: 'pause'; isPaused: boolean }
+  /** The two responses to `asking`. */
+  | { type: 'admit'; label: string }
+  | { type: 'decline'; reason: string }
+  | { type: 'pong' }
   | { type: 'shutDown' }
   /** Ends the server at once. */
   | { type: 'end' }
@@ -165,6 +193,9 @@ export type FromWorker =
   | { type: 'connectBroker'; conn: number; host: string; port: number; end: MessagePort }
   | { type: 'closeBroker'; conn: number }
   | { type: 'paused' }
+  /** A server that shares its journal has passed its checks, and would take it now. */
+  | { type: 'asking' }
+  | { type: 'ping' }
   | { type: 'warning'; text: string }
   /** The last message. All connections of clients are closed. */
   | ({ type: 'ended' } & Ending)

@@ -33,14 +33,15 @@ export async function openOnJournal(given, restored) {
   } catch (error) {
     throw restored(flattened(error))
   }
-  return Queues.open(soleLink(checked.journal, restored), checked.options)
+  return Queues.open(soleLink(checked, restored), checked.options)
 }
 
 /**
  * The link of a process that is its own host, and has no cluster.
- * @param {import('./messages.js').Journal} journal @param {Link['restored']} restored @returns {Link}
+ * @param {ReturnType<typeof checkJournalOptions>} checked @param {Link['restored']} restored @returns {Link}
  */
-function soleLink(journal, restored) {
+function soleLink({ journal, isStandby, sessionTimeout, host, options }, restored) {
+  const sharing = { isStandby, hasStarted: false, host }
   const tab = '/process'
   /** @type {Link} */
   const link = {
@@ -60,7 +61,18 @@ function soleLink(journal, restored) {
       Promise.resolve().then(() => link.receive?.(incoming, port))
     },
     watch: () => () => {},
-    journal: () => journal,
+    sharing,
+    journal() {
+      // Only the first start may be refused. Later, nobody would be there to correct it.
+      const isFirst = !sharing.hasStarted
+      const [definitions, refusesGuest] = isFirst
+        ? [options.definitions, host?.refusesGuest ?? false]
+        : [undefined, false]
+      return {
+        ...journal,
+        sharing: { isStandby, sessionTimeout, definitions, refusesGuest, isPatient: isStandby && !isFirst },
+      }
+    },
     connect() {
       throw new Error('The worker connects by TCP')
     },

@@ -1,11 +1,13 @@
 // The options of `openQueues`, and the arguments of the management API.
 import {
   DAY_MS,
+  JOURNAL_HOST,
   TabmqOptionError,
   abortSignal,
   anything,
   by,
   check,
+  flag,
   oneOf,
   placeAt,
   text,
@@ -68,12 +70,16 @@ export function lateOptions(first, later) {
   return given.filter((name) => String(later[name]) !== String(first[name]))
 }
 
-/** @param {unknown} given @returns {{ journal: import('./messages.js').Journal, options: Options }} */
+/** @param {unknown} given */
 export function checkJournalOptions(given) {
-  const { journal: addresses, ssl: tls, sasl, ...rest } = check(given, { journal, ssl, sasl: anything, ...COMMON })
+  const own = { journal, ssl, sasl: anything, standby: by(flag, false), sessionTimeout: by(whole(500, 1800000), 6000) }
+  const { journal: addresses, ssl: tls, sasl, standby, sessionTimeout, ...rest } = check(given, { ...own, ...COMMON })
   // The worker would find a wrong option too late.
   if (sasl) credentialsOf(sasl)
-  return { journal: unproxied({ servers: serversOf(addresses), tcp: { ssl: tls, sasl } }), options: checkOptions(rest) }
+  /** @type {import('./messages.js').Journal} */
+  const place = unproxied({ servers: serversOf(addresses), tcp: { ssl: tls, sasl } })
+  /** @type {import('./messages.js').JournalHost | undefined} */ const host = Object(given)[JOURNAL_HOST]
+  return { journal: place, isStandby: standby, sessionTimeout, host, options: checkOptions(rest) }
 }
 
 /** @param {unknown} given @returns {import('./messages.js').ApiRequest} */

@@ -9,6 +9,7 @@ import {
   recordersOf,
 } from '../base/index.js'
 import { asking, stayAlive, storageRule, within } from '../platform/index.js'
+import { activate, startError } from './activation.js'
 import { Connections } from './connections.js'
 import { inNextTask } from './next-task.js'
 import { checkRequest, lateOptions } from './options.js'
@@ -43,6 +44,8 @@ export class Queues {
   /** The calls of `openQueues` that are under way or have succeeded. */ #users = 0
   /** Resolves when those calls have settled. @type {Promise<unknown> | undefined} */ #opens
   /** @type {Promise<void> | undefined} */ #closing
+  /** With a shared journal, what follows the last load. @type {Promise<void> | undefined} */ #activation
+  /** Lets the process end, which a standby keeps alive until it runs. @type {(() => void) | undefined} */ #stopWaiting
   #clusterClosed = () => void this.#close(false)
 
   /** @param {import('./messages.js').Link} link @param {import('./options.js').Options} options */
@@ -93,7 +96,8 @@ export class Queues {
     } catch (error) {
       // An earlier caller has closed them, as the clean-up of an effect does while the effect runs again.
       if (queues.#closing) return Queues.open(link, options)
-      if (--queues.#users === 0) await queues.#close(false)
+      // A clean end leaves the group, whose next rebalance would wait for this member.
+      if (--queues.#users === 0) await queues.#close(Boolean(link.sharing))
       throw error
     }
   }
@@ -101,7 +105,8 @@ export class Queues {
   /** @param {import('./options.js').Options} options @param {Promise<unknown> | undefined} earlier the earlier calls */
   async #prepare(options, earlier) {
     await this.#loaded(options)
-    if (options.definitions !== undefined) await this.#define(options.definitions)
+    if (this.#link.sharing) await this.#activation
+    else if (options.definitions !== undefined) await this.#define(options.definitions)
     if (!earlier) return
     // Their callers get the queues first, and a task in which to close them.
     await asking(() => within(EARLIER_WAIT_MS, earlier, Error).catch(() => {}), options.signal)
@@ -243,7 +248,7 @@ export class Queues {
     }
     signal?.throwIfAborted()
     this.#checkOpen()
-    if (this.state === 'failed') throw this.#public(new TabmqStartError(`The queue server has failed: ${this.reason}`))
+    if (this.state === 'failed') throw this.#public(startError(String(this.reason)))
     if (this.state !== 'loading') return
     const why = this.#route.hasHost
       ? (this.reason ?? 'its journal is still being loaded, or too few brokers are running')
@@ -278,8 +283,24 @@ export class Queues {
   #set(change) {
     // A new host does not know why the last server has ended.
     if (change.state === this.state && (change.reason ?? this.reason) === this.reason) return
+    const wasLoading = this.state === 'loading'
     this.#change = change
+    if (this.#link.sharing) this.#followSharing(this.#link.sharing, wasLoading)
     emit(this.#stateListeners, { ...change })
+  }
+
+  /** Comes before the listeners, so that their clients find the definitions. @param {{ isStandby: boolean, hasStarted: boolean }} sharing @param {boolean} wasLoading */
+  #followSharing(sharing, wasLoading) {
+    const { state } = this
+    const isActive = state === 'running' || state === 'blocked'
+    if (isActive && wasLoading) {
+      const definitions = sharing.isStandby || !sharing.hasStarted ? this.#options.definitions : undefined
+      // It rejects only if the queues are closed meanwhile.
+      this.#activation = activate(this, this.#link, definitions).catch(() => {})
+    }
+    sharing.hasStarted ||= isActive || state === 'standby'
+    if (state === 'standby' || (state === 'loading' && sharing.isStandby)) this.#stopWaiting ??= stayAlive()
+    else this.#stopWaiting = void this.#stopWaiting?.()
   }
 
   /** This bundle has copies of the error classes. A program checks for those of 'tabmq'. @param {Error} error */

@@ -1,6 +1,7 @@
 // One life of a queue server, as its host sees it: starts the worker, connects it to brokers, and ends it.
 import { otherScript } from '../base/index.js'
 import { compile, startWorker, stayAlive } from '../platform/index.js'
+import { TAKING } from './load-progress.js'
 import { QUEUES_VERSION, unavailable } from './protocol.js'
 import { warnOnce } from './warnings.js'
 
@@ -96,10 +97,27 @@ export class ServerWorker {
         return void this.#brokers.delete(message.conn)
       case 'warning':
         return warnOnce(this.#link, message.text)
+      case 'asking':
+        return void this.#admit()
+      case 'ping':
+        return this.post({ type: 'pong' })
       case 'paused':
         return this.#pauses.shift()?.()
       case 'ended':
         return this.#finish(message)
+    }
+  }
+
+  /** Lets the server take a shared journal, once the command has its ports. */
+  async #admit() {
+    const host = this.#link.sharing?.host
+    try {
+      const label = (await host?.admit()) ?? ''
+      this.ended.then(() => host?.release())
+      this.#on.state({ state: 'loading', reason: TAKING })
+      this.post({ type: 'admit', label })
+    } catch (error) {
+      this.post({ type: 'decline', reason: error.message })
     }
   }
 

@@ -1,6 +1,7 @@
 // Keeps one queue server running in the host's tab.
 //
 //   loading -> running <-> blocked   as the server reports
+//   loading <-> standby              the same, with that option
 //   any     -> loading               it has crashed or was fenced, and starts again; or a reset or restore has ended it
 //   any     -> failed                its journal or its files can't be used, or it has ended too often
 //   any     -> killed                by `kill`
@@ -92,6 +93,7 @@ export class Supervisor {
     if (cause === 'unreachable') return fail(`the journal's cluster can't be reached: ${reason}`)
     const why =
       cause === 'crashed' ? `it has crashed: ${reason}` : 'another queue server has the journal, or it was deleted'
+    if (cause === 'fenced' && this.#link.sharing?.isStandby) return this.#launch(why)
     // Two processes with one journal would fence each other in turn.
     if (cause === 'fenced' && this.#link.journal().tcp) return fail(why)
     const now = performance.now()

@@ -27,3 +27,5 @@ export const NAMES_IN_FILES = Symbol.for('tabmq.namesInFiles')
 export const TEMPORARY = Symbol.for('tabmq.temporary')
 /** The method of the queues with which the command imports `--definitions`. */
 export const DEFINE_QUEUES = Symbol.for('tabmq.defineQueues')
+/** The option of `openQueues` with which the command opens its ports at the right moment. */
+export const JOURNAL_HOST = Symbol.for('tabmq.journalHost')

@@ -12,6 +12,7 @@ export {
   NAMES_IN_FILES,
   QUEUE_LINK,
   DEFINE_QUEUES,
+  JOURNAL_HOST,
   DEVTOOLS_LINK,
   TEMPORARY,
 } from './constants.js'

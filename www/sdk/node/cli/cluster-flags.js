@@ -51,6 +51,10 @@ For RabbitMQ's clients, as guest with the password guest unless there is --user:
                        logs in there. Without PASSWORD, it is read from the environment variable TABMQ_JOURNAL_PASSWORD
     --journal-mechanism NAME
                        of that login: plain, scram-sha-256 (default) or scram-sha-512
+    --standby          with --journal: waits with closed ports while another queue server is active, and takes over when
+                       that one ends. Without this flag, a new server takes over at once
+    --journal-session-timeout MS
+                       a standby takes over after so long without a heartbeat of this server (default 6000)
 
 For ActiveMQ's clients, on the same queues, and without a password unless there is --user:
 
@@ -101,6 +105,8 @@ export const OPTIONS = /** @type {const} */ ({
   'journal-tls': { type: 'boolean' },
   'journal-user': { type: 'string' },
   'journal-mechanism': { type: 'string' },
+  'journal-session-timeout': { type: 'string' },
+  standby: { type: 'boolean' },
   version: { type: 'boolean', short: 'v' },
   help: { type: 'boolean', short: 'h' },
 })

@@ -17,8 +17,9 @@ import {
 } from './arguments.js'
 import { FOR_BROKERS, HELP, OPTIONS } from './cluster-flags.js'
 import { readPlan } from './config-files.js'
+import { JournalCommand } from './journal.js'
 import { hasPorts, queueServicesOf, withoutRunningServices } from './queue-services.js'
-import { deleteGuest, hasJournal, omitsGuest, readDefinitions, refuseOpenGuest, startQueues } from './queues.js'
+import { deleteGuest, hasJournal, omitsGuest, readDefinitions, startQueues } from './queues.js'
 import {
   configFlagsOf,
   contentsOf,
@@ -42,13 +43,6 @@ import { openQueuePorts } from '../ports/queues/queue-ports.js'
 /** The flags whose names are not those of the package's options. @type {Record<string, string>} */
 const FLAGS = { topics: '--topic', listeners: '--listener', users: '--user', tls: '--tls-cert and --tls-key' }
 const AMQP_PORT = 5672
-/** For ports that are opened only to see whether they are free. @type {import('../../net/queue-tunnel.js').QueueServer} */
-const NO_SERVER = {
-  connect() {
-    throw new Error('The queue server is starting.')
-  },
-  request: () => Promise.reject(new Error('The queue server is starting.')),
-}
 
 const values = read(OPTIONS, 'npx tabmq')
 const { brokers, port, host = '127.0.0.1', profile, ui, load, journal, help, version } = values
@@ -154,7 +148,7 @@ async function listen(cluster) {
 }
 
 async function runCluster() {
-  const needless = Object.keys(values).find((option) => option.startsWith('journal-'))
+  const needless = Object.keys(values).find((option) => option.startsWith('journal-') || option === 'standby')
   if (needless) refuse(`--${needless}: needs --journal`, 2)
   const configs = Object.fromEntries([...(plan?.configs ?? []), ...configFlags])
   const cluster = await createCluster({
@@ -246,20 +240,25 @@ async function runOnJournal(journal) {
   ].find((option) => option in values)
   if (withoutLogin && !security.users && !isLoopback(host))
     refuse(`--${withoutLogin}: asks for no password, so with --journal it can't be opened on ${host}`, 2)
-  // Before the server starts, which fences the one that has the journal: a second start by mistake must not end the first.
-  const probe = await openQueuePorts(NO_SERVER, { host, ...own })
-  await probe.close()
-  const sasl = saslOf(values['journal-user'], values['journal-mechanism'], 'journal-')
-  const queues = await startQueues({ journal, ssl: values['journal-tls'], sasl }, definitions).catch((error) =>
-    refuse(`${error.message} (--journal)`, 1),
-  )
-  if (!security.users) await refuseOpenGuest(queues, host)
-  const { urls } = await serveQueues(queues)
-  printQueueUrls(urls)
-  console.log(`the journal is the topic __queues at ${journal}
-ready
-
-${securityHint([security]) || queueHint(urls)}Ctrl-C ends the queue server. Its durable queues stay in the journal.`)
+  const timeout = values['journal-session-timeout']
+  const sessionTimeout = timeout === undefined ? undefined : number(timeout)
+  if (sessionTimeout !== undefined && !(sessionTimeout >= 500 && sessionTimeout <= 1800000))
+    refuse('--journal-session-timeout: must be a whole number from 500 to 1800000. See npx tabmq --help', 2)
+  const command = new JournalCommand({
+    journal,
+    access: {
+      ssl: values['journal-tls'],
+      sasl: saslOf(values['journal-user'], values['journal-mechanism'], 'journal-'),
+    },
+    standby: values.standby ?? false,
+    sessionTimeout,
+    definitions: definitions[0],
+    ports: { host, origins: values.origin, ...own },
+    refusesGuest: !security.users && !isLoopback(host),
+    hint: (urls) => securityHint([security]) || queueHint(urls),
+  })
+  closeQueues = () => command.stop()
+  await command.start()
 }
 
 /**

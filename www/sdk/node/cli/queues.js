@@ -1,20 +1,13 @@
-// The queue server of `npx tabmq`: on the command's cluster, or with `--journal` on another.
+// The queue server of `npx tabmq` on the command's own cluster.
 import { readFileSync } from 'node:fs'
 import { DEFINE_QUEUES, JOURNAL_TOPIC } from '../../base/index.js'
 import { importAmqp } from '../../platform/index.js'
 import { refuse } from './arguments.js'
-import { isLoopback } from '../ports/hosts.js'
 import { jsonText } from '../config/json-text.js'
 import { needsUser } from '../config/services/rabbitmq-definitions.js'
 
 /** @typedef {import('../../amqp.js').Queues} Queues */
 /** @typedef {{ flag: string } & import('../config/services/queue-service.js').Definitions} Definitions flag: that led to the file */
-/** @typedef {{ journal: string, ssl?: boolean, sasl?: import('../../index.js').SaslOptions }} OnJournal */
-
-/** The time in which the Kafka cluster of `--journal` must answer and the journal must be loaded, in ms. */
-const LOAD_WAIT_MS = 600000
-/** After this time the command says what it waits for, in ms. */
-const NOTICE_MS = 3000
 
 /** Reads the file of `--definitions`, or ends the process. @param {string} path @returns {Definitions} */
 export function readDefinitions(path) {
@@ -26,31 +19,17 @@ export function readDefinitions(path) {
 }
 
 /**
- * Starts the queue server, and loads the definitions. The process ends if they are wrong, and when the server fails.
- * @param {import('../../index.js').Cluster | OnJournal} on @param {Definitions[]} definitions
+ * Starts the queue server, and loads the definitions. The process ends if they are wrong.
+ * @param {import('../../index.js').Cluster} cluster @param {Definitions[]} definitions
  */
-export async function startQueues(on, definitions) {
-  const queues = await ('journal' in on ? onJournal(on) : (await importAmqp()).openQueues(on))
+export async function startQueues(cluster, definitions) {
+  const queues = await (await importAmqp()).openQueues(cluster)
   queues.on('state', ({ state, reason }) => {
     // A cluster goes on for Kafka's clients.
-    if (state === 'failed' && 'journal' in on) refuse(`the queue server has failed: ${reason}`, 1)
-    else if (state === 'failed') console.error(`tabmq: the queue server has failed: ${reason}`)
+    if (state === 'failed') console.error(`tabmq: the queue server has failed: ${reason}`)
   })
   for (const file of definitions) await load(queues, file)
   return queues
-}
-
-/** @param {OnJournal} on */
-async function onJournal({ journal, ...access }) {
-  const { connectKafka } = await import('../../index.js')
-  // The queue server would go on trying a wrong address.
-  const brokers = journal.split(',').map((address) => address.trim())
-  const admin = (await connectKafka({ clientId: 'tabmq-journal', brokers, ...access })).admin()
-  await admin.describeCluster()
-  await admin.disconnect()
-  const notice = setTimeout(() => console.error(`tabmq: loading the journal from ${journal}`), NOTICE_MS)
-  const { openQueues } = await importAmqp()
-  return openQueues({ journal: brokers, timeout: LOAD_WAIT_MS, ...access }).finally(() => clearTimeout(notice))
 }
 
 /** @param {Queues} queues @param {Definitions} definitions */
@@ -84,19 +63,3 @@ export async function hasJournal(cluster) {
 
 /** @param {Queues} queues */
 export const deleteGuest = (queues) => queues.api('DELETE', '/api/users/guest')
-
-/**
- * Ends the process if other machines could log in as guest. Beside the open ports of its own brokers that would add
- * nothing, but the Kafka cluster of `--journal` may be closed to them.
- * @param {Queues} queues @param {string} host
- */
-export async function refuseOpenGuest(queues, host) {
-  if (isLoopback(host)) return
-  const { body } = await queues.api('GET', '/api/whoami', undefined, { user: 'guest', password: 'guest' })
-  // Any other refusal concerns the user's tags, not the password.
-  if (Object(body).reason === 'Not_Authorized') return
-  refuse(
-    `--host: with --journal, guest must not have the password guest on ${host}. Give it another with --definitions, or delete the user`,
-    2,
-  )
-}

@@ -1,0 +1,36 @@
+// What follows the load of a server whose journal other processes may use too. It has fenced its predecessor by then, so
+// nothing here ends it: the definitions were checked before the fence, and a refusal now is only a warning.
+import { TabmqOptionError, TabmqStartError } from '../base/index.js'
+import { importing, reasonOf } from './protocol.js'
+import { warnOnce } from './warnings.js'
+
+/** Definitions may bind a topic that the new server has not listed yet. The pauses before further attempts, in ms. */
+const PAUSES_MS = [200, 800, 2000]
+
+/**
+ * Imports the definitions, and lets the host serve clients. The request is on its way when this returns its promise.
+ * @param {import('../amqp.js').Queues} queues @param {import('./messages.js').Link} link
+ * @param {string | undefined} definitions
+ */
+export async function activate(queues, link, definitions) {
+  const host = link.sharing?.host
+  const warn = host?.warn ?? ((/** @type {string} */ text) => warnOnce(link, `definitions: ${text}`))
+  if (definitions !== undefined) {
+    let response = await queues.request(importing(definitions))
+    for (const pause of PAUSES_MS) {
+      if (response.status !== 400) break
+      await new Promise((resolve) => setTimeout(resolve, pause))
+      response = await queues.request(importing(definitions))
+    }
+    if (response.status >= 300) warn(`not imported: ${reasonOf(response)}`)
+    else for (const sentence of JSON.parse(response.body || '{}').ignored ?? []) warn(`ignored ${sentence}`)
+  }
+  if (queues.state === 'running' || queues.state === 'blocked') await host?.serve(queues)
+}
+
+/** The error for a server that has failed while it started. See `Sharing` in src/queue-server. @param {string} reason */
+export function startError(reason) {
+  const [, option, rest] = /^(definitions|guest): (.*)/s.exec(reason) ?? []
+  if (!option) return new TabmqStartError(`The queue server has failed: ${reason}`)
+  return new TabmqOptionError(option, option === 'definitions' ? reasonOf({ status: 400, body: rest }) : rest)
+}

@@ -1,0 +1,143 @@
+// The ports of `npx tabmq --journal`. They are opened before the server fences another one, so that a busy port harms
+// nobody, and a standby has them only while it is active.
+import { hostname } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { PORT_NAMES, openQueuePorts } from '../ports/queues/queue-ports.js'
+
+/** The time for which a port in use is tried again, in ms. A server that ends, or another one's check, may have it. */
+const BUSY_WAIT_MS = 1000
+const RETRY_MS = 50
+
+/** @typedef {import('../../net/queue-tunnel.js').QueueServer} QueueServer */
+/** @typedef {import('../ports/splice.js').PortLike} PortLike */
+/** @typedef {Parameters<typeof openQueuePorts>[1]} Options */
+/** @typedef {Error & { code?: string, port: number, option: `${(typeof PORT_NAMES)[number]}Port` }} ListenError */
+
+/** For ports that are opened only to see whether they are free. @type {QueueServer} */
+const NO_SERVER = {
+  connect() {
+    throw new Error('The queue server is starting.')
+  },
+  request: () => Promise.reject(new Error('The queue server is starting.')),
+}
+
+export class JournalPorts {
+  #options
+  /** @type {import('../ports/queues/queue-ports.js').QueuePorts | undefined} */ #open
+  /** Lets the clients in that have waited for the server. @type {(server: QueueServer) => void} */ #serve = () => {}
+  /** The last call. The next one waits for it. @type {Promise<unknown>} */ #changing = Promise.resolve()
+
+  /** @param {Options} options */
+  constructor(options) {
+    this.#options = options
+  }
+
+  /** Those of the open ports. */
+  get urls() {
+    return this.#open?.urls ?? {}
+  }
+
+  /**
+   * Opens the ports for a moment, and rejects if one can't be opened.
+   * @param {(port: number) => boolean} mayBeBusy
+   * @returns {Promise<number[]>} the ports that are in use, and may be
+   */
+  check(mayBeBusy) {
+    return this.#inTurn(async () => {
+      const options = { ...this.#options }
+      /** @type {number[]} */ const busy = []
+      for (;;) {
+        try {
+          await (await openWhenFree(NO_SERVER, options, mayBeBusy)).close()
+          return busy
+        } catch (caught) {
+          const { code, port, option } = /** @type {ListenError} */ (caught)
+          if (code !== 'EADDRINUSE' || !mayBeBusy(port)) throw caught
+          busy.push(port)
+          delete options[option]
+        }
+      }
+    })
+  }
+
+  /** Opens the ports, unless they are open. Clients wait until `serve`. Resolves with a label that `portsIn` reads. */
+  open() {
+    return this.#inTurn(async () => {
+      if (!this.#open) {
+        /** @type {Promise<QueueServer>} */ const served = new Promise((resolve) => (this.#serve = resolve))
+        this.#open = await openWhenFree(whenServed(served), this.#options, () => false)
+      }
+      const ports = Object.values(this.#open.urls).map((url) => /:(\d+)(\/ws)?$/.exec(url)?.[1])
+      return `${hostname()} (${ports.length > 1 ? 'ports' : 'port'} ${ports.join(', ')})`
+    })
+  }
+
+  /** @param {QueueServer} server */
+  serve(server) {
+    this.#serve(server)
+  }
+
+  close() {
+    return this.#inTurn(async () => {
+      const open = this.#open
+      this.#open = undefined
+      this.#serve(NO_SERVER)
+      await open?.close()
+    })
+  }
+
+  /** @template T @param {() => Promise<T>} change */
+  #inTurn(change) {
+    const result = this.#changing.then(change)
+    this.#changing = result.catch(() => {})
+    return result
+  }
+}
+
+/** The ports in a text with the label of `open`. @param {string} text */
+export const portsIn = (text) => /\(ports? ([\d, ]+)\)/.exec(text)?.[1].split(', ').map(Number)
+
+/** @param {QueueServer} server @param {Options} options @param {(port: number) => boolean} mayBeBusy it is not tried again */
+async function openWhenFree(server, options, mayBeBusy) {
+  for (let waited = 0; ; waited += RETRY_MS) {
+    try {
+      return await openQueuePorts(server, options)
+    } catch (error) {
+      if (error.code !== 'EADDRINUSE' || mayBeBusy(error.port) || waited >= BUSY_WAIT_MS) throw error
+    }
+    await sleep(RETRY_MS)
+  }
+}
+
+/** A server whose clients wait for another. @param {Promise<QueueServer>} served @returns {QueueServer} */
+function whenServed(served) {
+  /** @type {QueueServer | undefined} */ let ready
+  served.then((server) => (ready = server))
+  return {
+    connect: (name, protocol) =>
+      ready?.connect(name, protocol) ?? laterPort(served.then((server) => server.connect(name, protocol))),
+    request: async (request) => (await served).request(request),
+  }
+}
+
+/** Keeps its messages until the port is there. A socket is paused after a window of bytes. @param {Promise<PortLike>} later */
+function laterPort(later) {
+  /** @type {PortLike | undefined} */ let real
+  /** @type {((port: PortLike) => void)[]} */ const calls = []
+  const call = (/** @type {(typeof calls)[number]} */ work) => void (real ? work(real) : calls.push(work))
+  /** @type {PortLike} */
+  const port = {
+    onmessage: null,
+    postMessage: (data, transfer) => call((to) => to.postMessage(data, transfer)),
+    close: () => call((to) => to.close()),
+  }
+  later.then(
+    (connected) => {
+      real = connected
+      connected.onmessage = (event) => port.onmessage?.(event)
+      for (const work of calls.splice(0)) work(connected)
+    },
+    () => port.onmessage?.({ data: null }),
+  )
+  return port
+}
