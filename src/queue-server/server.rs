@@ -299,6 +299,8 @@ impl Server {
             self.requests.postpone(late);
             self.journal.postpone(late);
             self.stop_at = self.stop_at.map(|at| at + late);
+        }
+        if late >= PAUSE_MIN || self.succession.as_ref().is_some_and(|it| it.is_long(late)) {
             self.resume();
         }
         if let Some(queues) = &mut self.queues {

@@ -8,6 +8,8 @@ import type { Cluster } from './index.js'
  * @throws TabmqOptionError for wrong options or definitions; TabmqStartError if the server fails or is not ready in time
  */
 export function openQueues(cluster: Cluster, options?: QueuesOptions): Promise<Queues>
+/** In Node: a standby, which also resolves while it waits. */
+export function openQueues(options: JournalOptions & { standby: boolean }): Promise<Queues<StandbyState>>
 /**
  * In Node: starts a queue server that keeps its journal in a Kafka cluster that tabmq does not run. It takes over from a
  * running server, unless it is a standby. If it can't start, the running server goes on. See JOURNAL.md.
@@ -18,7 +20,10 @@ export function openQueues(options: JournalOptions): Promise<Queues>
  * The option `webSocketFactory` of `@stomp/stompjs`: each socket speaks STOMP with the queue server. With a cluster, the
  * first socket opens its queues.
  */
-export function webSocketFactory(source: Cluster | Queues, options?: StompOptions): () => InstanceType<WebSocketClass>
+export function webSocketFactory(
+  source: Cluster | Queues<StandbyState>,
+  options?: StompOptions,
+): () => InstanceType<WebSocketClass>
 
 /** Whose destinations and headers STOMP has. */
 export type StompDialect = 'activemq' | 'rabbitmq'
@@ -79,14 +84,16 @@ export interface Definitions {
 /**
  * - `loading`: the server reads its journal. Connections and requests wait.
  * - `blocked`: it serves consumers, but publishers wait. The reason is `diskFull`, `unavailable` or `lowMemory`.
- * - `standby`: only with that option. It waits for the given reason. Connections are closed at once, and requests get 503.
  * - `killed`: by `kill()`. Connections are closed at once, and requests get status 503.
  * - `failed`: the same, for the given reason. `start()` tries again.
  */
-export type QueuesState = 'loading' | 'running' | 'blocked' | 'standby' | 'killed' | 'failed' | 'closed'
+export type QueuesState = 'loading' | 'running' | 'blocked' | 'killed' | 'failed' | 'closed'
 
-export interface StateChange {
-  state: QueuesState
+/** In the state `standby`, the server waits for the given reason. Connections are closed at once, and requests get status 503. */
+export type StandbyState = QueuesState | 'standby'
+
+export interface StateChange<State = QueuesState> {
+  state: State
   /** For `blocked`, `standby` and `failed`; for `loading`, why the last server has ended, or what this one waits for. */
   reason: string | undefined
 }
@@ -108,8 +115,8 @@ export interface Login {
   password: string
 }
 
-export interface Queues extends AsyncDisposable {
-  readonly state: QueuesState
+export interface Queues<State = QueuesState> extends AsyncDisposable {
+  readonly state: State
   readonly reason: string | undefined
   /** What was found wrong with the journal, also while it was loaded. */
   readonly damage: JournalDamage[]
@@ -140,7 +147,7 @@ export interface Queues extends AsyncDisposable {
     login?: Login
   }): Promise<{ status: number; body: string }>
   /** Returns a function that removes the listener. */
-  on(name: 'state', listener: (change: StateChange) => void): () => void
+  on(name: 'state', listener: (change: StateChange<State>) => void): () => void
   /** Gives each new element of `damage`. */
   on(name: 'damage', listener: (damage: JournalDamage) => void): () => void
   /** The steps of messages, in batches. They cost time only while a tab listens, and are dropped if it can't keep up. */

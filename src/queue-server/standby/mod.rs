@@ -37,6 +37,9 @@ use roles::Role;
 const GROUP_WAIT: Duration = Duration::from_secs(5);
 /// The pause before a standby that has declined asks its host again.
 const DECLINE_PAUSE: Duration = Duration::from_secs(1);
+const CUT_OFF: &str = "it can't reach the coordinator of the group tabmq-queues";
+const OUTSIDER: &str = "the last queue server is not in the group tabmq-queues, and may still be running. It is of an older \
+    release, part of a tabmq cluster, or lacks the permission. To replace it, start a server that is no standby";
 
 #[derive(Debug, Clone)]
 enum Stage {
@@ -67,8 +70,10 @@ pub struct Succession {
     stage: Stage,
     /// When it began to join.
     began_at: Instant,
-    /// The start of the contact in which it has last seen an active member.
-    saw_active_in: Option<Instant>,
+    /// The last generation with another active member, and the start of the contact in which that rebalance ended.
+    saw_active: Option<(i32, Option<Instant>)>,
+    /// Since when requests to the coordinator fail.
+    failing_since: Option<Instant>,
     /// The start of the contact in which it became next, until it has an epoch.
     elected_in: Option<Instant>,
     /// True if a server outside the group may have the journal.
@@ -91,7 +96,8 @@ impl Succession {
             member: Member::new(now, options.bootstrap.clone(), session_timeout),
             stage: Stage::Checking(Box::new(Preflight::new(now, net, definitions, refuses_guest))),
             began_at: now,
-            saw_active_in: None,
+            saw_active: None,
+            failing_since: None,
             elected_in: None,
             has_outsider: false,
             ask_at: now,
@@ -120,6 +126,11 @@ impl Succession {
     /// Why a standby waits, once it knows.
     pub fn reason(&self) -> Option<&str> {
         self.reason.as_deref()
+    }
+
+    /// True if a standby could have taken over while the process was paused for this long.
+    pub fn is_long(&self, pause: Duration) -> bool {
+        pause >= self.member.session_timeout() / 4
     }
 
     /// True if another server may be taking the journal.
@@ -277,9 +288,10 @@ impl Succession {
             (Some((generation, Role::Next)), Some(contact)) if !self.has_outsider => (generation, contact),
             (role, _) => {
                 *next = None;
-                return self.follow(now, role.map(|(_, role)| role.clone()));
+                return self.follow(now, role.map(|(generation, role)| (generation, role.clone())));
             }
         };
+        self.failing_since = None;
         next.take_if(|(own, _)| *own != generation);
         let (_, candidacy) = next.get_or_insert_with(|| (generation, Box::default()));
         if let Some(cleared_at) = candidacy.cleared_at {
@@ -304,17 +316,14 @@ impl Succession {
                 None
             }
             (Some(_), _) | (_, Predecessor::Unknown { end: 0 }) => Some(now),
-            _ if self.saw_active_in == Some(contact) => Some(now),
+            _ if self.saw_active.is_some_and(|(_, seen_in)| seen_in == Some(contact)) => Some(now),
             (_, Predecessor::Member) => Some(contact + session_timeout),
             (_, Predecessor::Unknown { .. }) => Some(now + session_timeout),
         };
         match again_at {
             None => {
                 self.has_outsider = true;
-                self.reason = Some(format!(
-                    "the last queue server is not in the group {GROUP}, and may still be running. It is of an older \
-                     release, part of a tabmq cluster, or lacks the permission. To replace it, start a server that is no standby"
-                ));
+                self.reason = Some(OUTSIDER.to_owned());
             }
             Some(at) if at > now => {
                 candidacy.first = Some((found, at));
@@ -331,16 +340,29 @@ impl Succession {
     }
 
     /// Notes why a standby that is not next waits. During a rebalance the last reason stays.
-    fn follow(&mut self, now: Instant, role: Option<Role>) {
+    fn follow(&mut self, now: Instant, role: Option<(i32, Role)>) {
+        let was_cut_off = self.reason.as_deref() == Some(CUT_OFF);
+        self.failing_since = self.member.failure().and(self.failing_since.or(Some(now)));
         let reason = match role {
-            Some(Role::Follower(label)) => {
-                (self.saw_active_in, self.has_outsider) = (self.member.in_contact_since(now), false);
+            _ if self.reason.is_some()
+                && self.failing_since.is_some_and(|at| now.since(at) >= GROUP_WAIT) =>
+            {
+                CUT_OFF.to_owned()
+            }
+            Some((generation, Role::Follower(label))) => {
+                // A generation that has outlasted a break proves nothing: the active member's session may be about to end.
+                self.saw_active.take_if(|(seen, _)| *seen != generation);
+                self.saw_active.get_or_insert((generation, self.member.in_contact_since(now)));
+                self.has_outsider = false;
                 match label.as_str() {
                     "" => "another queue server is active".to_owned(),
                     label => format!("the queue server on {label} is active"),
                 }
             }
-            Some(Role::Unchanged) if self.reason.is_none() => "another standby is next".to_owned(),
+            Some((_, Role::Next)) if self.has_outsider => OUTSIDER.to_owned(),
+            Some((_, Role::Unchanged)) if self.reason.is_none() || was_cut_off => {
+                "another standby is next".to_owned()
+            }
             None if self.reason.is_none()
                 && self.member.is_known()
                 && now.since(self.began_at) >= GROUP_WAIT =>

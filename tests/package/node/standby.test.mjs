@@ -30,7 +30,7 @@ async function journalOf(t, config = {}) {
 
 /** @param {TestContext} t @param {import('../../../www/sdk/amqp.js').JournalOptions} options */
 async function queuesOn(t, options) {
-  const queues = await openQueues({ sessionTimeout: 60_000, ...options })
+  const queues = await openQueues({ standby: false, sessionTimeout: 60_000, ...options })
   defer(t, () => queues.close())
   return queues
 }
@@ -57,7 +57,7 @@ testMore('a standby with the same port takes it over after Ctrl-C, without waiti
 })
 
 testMore('a standby has closed ports, and one that was stopped and replaced waits again', async (t) => {
-  const { options } = await journalOf(t)
+  const { cluster, options } = await journalOf(t)
   const port = await freePorts(2)
   const first = await server(
     t,
@@ -70,13 +70,16 @@ testMore('a standby has closed ports, and one that was stopped and replaced wait
   )
   await until('the first server is active', first.isActive)
   const { channel, closed } = await client(t, first.url())
-  first.child.kill('SIGSTOP')
+  process.kill(Number(first.child.pid), 'SIGSTOP')
   const second = await server(t, ...options, '--amqp-port', String(port + 1), ...PATIENT)
   assert.ok(second.isActive())
+  const admin = cluster.kafka().admin()
+  const members = async () => (await admin.describeGroups(['tabmq-queues'])).groups[0].members
+  await until('its session has ended', async () => (await members()).length === 1)
   // This message needs no write, so the fence alone would not stop its confirm.
   channel.sendToQueue('orders', Buffer.from('transient'))
   const confirms = channel.waitForConfirms()
-  first.child.kill('SIGCONT')
+  process.kill(Number(first.child.pid), 'SIGCONT')
   await assert.rejects(confirms)
   await closed
   await until('it waits again', () => first.status().endsWith(`(port ${port + 1}) is active`))

@@ -1,7 +1,11 @@
 // The messages between the tabs that have opened the queues, the tab that hosts the queue server, and the server's
 // worker. Those between tabs pass through the cluster's owner (tabs/queue-router.js). A transferred port is beside the
 // message.
-import type { JournalDamage, Protocol, Queues, QueuesState, StateChange, StompDialect } from '../amqp.js'
+import type { JournalDamage, Protocol, Queues, StandbyState, StompDialect } from '../amqp.js'
+
+export type StateChange = import('../amqp.js').StateChange<StandbyState>
+/** What the code around a server's start uses of the queues. */
+export type Served = Pick<Queues<StandbyState>, 'state' | 'connect' | 'request' | 'api'>
 
 /** A request of the management API. `body` is JSON, or empty. */
 export interface ApiRequest {
@@ -63,7 +67,7 @@ export type ToHost =
 
 /** From the host to the tab `to`. */
 export type FromHost =
-  | { type: 'state'; state: QueuesState; reason: string | undefined }
+  | { type: 'state'; state: StandbyState; reason: string | undefined }
   | { type: 'damage'; damage: JournalDamage }
   /** A JSON array. */
   | { type: 'trace'; events: string }
@@ -95,7 +99,7 @@ export interface JournalHost {
   /** The server is about to take the journal. Resolves with where clients find it, or rejects with why it must wait. */
   admit(): Promise<string>
   /** The server is ready for clients. */
-  serve(queues: Queues): Promise<void>
+  serve(queues: Served): Promise<void>
   /** A server that was admitted has ended. */
   release(): void
   /** Prints a warning about the definitions. */

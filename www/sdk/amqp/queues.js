@@ -25,7 +25,7 @@ const NAME_LENGTH_MAX = 255
 const EARLIER_WAIT_MS = 10000
 
 /** What each call takes and gives is declared there. @typedef {import('../amqp.js').Queues} Api */
-/** @typedef {import('../amqp.js').StateChange} StateChange */
+/** @typedef {import('./messages.js').StateChange} StateChange */
 /** @typedef {import('../amqp.js').JournalDamage} JournalDamage */
 
 export class Queues {

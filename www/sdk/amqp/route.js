@@ -28,7 +28,7 @@ export class Route {
 
   /**
    * @param {import('./messages.js').Link} link @param {import('./server-worker.js').Settings} settings
-   * @param {{ greet: () => void, state: (change: import('../amqp.js').StateChange) => void,
+   * @param {{ greet: () => void, state: (change: import('./messages.js').StateChange) => void,
    *   damage: (damage: import('../amqp.js').JournalDamage) => void,
    *   trace: (events: string) => void, lost: () => void }} on greet: there is a new host; lost: the connections to the
    *   server have ended without a word

@@ -43,7 +43,7 @@ export class ServerWorker {
 
   /**
    * @param {import('./messages.js').Link} link @param {Settings} settings
-   * @param {{ state: (change: import('../amqp.js').StateChange) => void, trace: (events: string) => void,
+   * @param {{ state: (change: import('./messages.js').StateChange) => void, trace: (events: string) => void,
    *   damage: (damage: import('../amqp.js').JournalDamage) => void,
    *   lost: () => void }} on lost: the worker has ended without closing the connections of its clients
    */

@@ -13,7 +13,7 @@ import { ServerWorker } from './server-worker.js'
 const RESTARTS_MAX = 5
 const RESTARTS_MS = 60000
 
-/** @typedef {import('../amqp.js').StateChange} StateChange */
+/** @typedef {import('./messages.js').StateChange} StateChange */
 
 export class Supervisor {
   /** @type {StateChange} */ change = { state: 'loading', reason: undefined }

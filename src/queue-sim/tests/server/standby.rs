@@ -136,6 +136,26 @@ fn standbys_and_brokers_come_and_go_without_a_takeover() {
 }
 
 #[test]
+fn a_standby_that_was_cut_off_too_waits_for_the_active_server() {
+    let h = &mut cluster(10, 1, &[]);
+    let (active, waiting) = (primary(h), standby(h));
+    let broker = h.world.ids()[0];
+    // Only the standby is back before its session ends.
+    h.host.set_paused(active, true);
+    h.world.hide_from_clients(broker, true);
+    h.run_for(SESSION - 2 * SECOND);
+    h.world.hide_from_clients(broker, false);
+    h.run_for(SESSION - SECOND);
+    h.host.set_paused(active, false);
+    assert_undisturbed(h, active, &[waiting]);
+
+    h.world.crash(broker);
+    h.run_until("the standby says so", |h| reason(h, waiting).starts_with("it can't reach the coordinator"));
+    h.world.start(broker);
+    assert_undisturbed(h, active, &[waiting]);
+}
+
+#[test]
 fn a_server_that_was_paused_and_replaced_confirms_nothing_more() {
     let h = &mut cluster(2, 1, &[]);
     let (first, second) = (primary(h), standby(h));

@@ -2,7 +2,7 @@
 // nobody, and a standby has them only while it is active.
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { PORT_NAMES, openQueuePorts } from '../ports/queues/queue-ports.js'
+import { openQueuePorts } from '../ports/queues/queue-ports.js'
 
 /** The time for which a port in use is tried again, in ms. A server that ends, or another one's check, may have it. */
 const BUSY_WAIT_MS = 1000
@@ -11,7 +11,7 @@ const RETRY_MS = 50
 /** @typedef {import('../../net/queue-tunnel.js').QueueServer} QueueServer */
 /** @typedef {import('../ports/splice.js').PortLike} PortLike */
 /** @typedef {Parameters<typeof openQueuePorts>[1]} Options */
-/** @typedef {Error & { code?: string, port: number, option: `${(typeof PORT_NAMES)[number]}Port` }} ListenError */
+/** @typedef {Error & { code?: string, port: number, option: `${import('../ports/queues/queue-ports.js').PortName}Port` }} ListenError */
 
 /** For ports that are opened only to see whether they are free. @type {QueueServer} */
 const NO_SERVER = {

@@ -12,7 +12,7 @@ const NOTICE_MS = 3000
 /** A standby's reason while it knows of an active server. */
 const FOLLOWS = /^(another|the) queue server .*is active$/s
 
-/** @typedef {import('../../amqp.js').Queues} Queues */
+/** @typedef {import('../../amqp.js').Queues<import('../../amqp.js').StandbyState>} Queues */
 /**
  * @typedef {Object} Settings
  * @property {string} journal
@@ -94,7 +94,7 @@ export class JournalCommand {
     refuse(sentence, code)
   }
 
-  /** @param {import('../../amqp.js').StateChange} change */
+  /** @param {import('../../amqp/messages.js').StateChange} change */
   #changed({ state, reason = '' }) {
     if (state === 'failed') refuse(`the queue server has failed: ${reason}`, 1)
     if (state !== 'standby') return
@@ -124,7 +124,7 @@ export class JournalCommand {
     return this.#ports.close()
   }
 
-  /** @param {Queues} queues */
+  /** @param {import('../../amqp/messages.js').Served} queues */
   async #serve(queues) {
     const { journal, refusesGuest, hint } = this.#settings
     if (this.#isServing) return
