@@ -8,6 +8,7 @@
 //   node.js     the package for Node, and node.cjs for `require`, which Jest uses; contains thread.js, the script of a broker's thread. cli.js: `npx tabmq`
 //   ui.js       serves the page in ui/, for `cluster.ui()`
 //   ws.cjs      the npm package ws, for WebSockets in Node; loaded when the first one is opened
+//   amqplib.cjs   the npm package amqplib; loaded for a migration to RabbitMQ
 //   amqp.js, amqp.inline.js, amqp.lazy.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
 //   amqp-shims.js and amqp-plugin.js   let amqplib run in a page; kafkajs-shims.js and kafkajs-plugin.js do that for kafkajs
 //   model.js and archive.js   other parts that only the page (www/js) uses
@@ -260,6 +261,7 @@ await bundle('node.cjs', { format: 'cjs', ...nodeParts })
 await bundle('cli.js', { format: 'esm', source: 'node/cli/command.js', node: true })
 await bundle('ui.js', { format: 'esm', source: 'node/ui.js', node: true })
 await bundle('ws.cjs', { format: 'cjs', source: 'node/ws.js', node: true })
+await bundle('amqplib.cjs', { format: 'cjs', source: 'node/migrate/rabbitmq/amqplib.js', node: true })
 await bundle('inline.js', {
   format: 'esm',
   source: 'index.js',

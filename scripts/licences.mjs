@@ -12,6 +12,7 @@ const out = process.argv[2]
 const PACKAGE = [
   'fflate',
   'ws',
+  'amqplib',
   'properties-file',
   'yaml',
   '@ungap/structured-clone',

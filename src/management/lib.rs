@@ -8,6 +8,7 @@
 
 mod definitions;
 mod messages;
+mod migration;
 mod page;
 mod request;
 mod resources;
@@ -22,6 +23,7 @@ use tabmq_base::time::Instant;
 use tabmq_queues::{ConnectionId, Output, Queues, SessionId};
 
 use crate::messages::transfer::Transfer;
+pub use crate::migration::{add_messages, exported_definitions};
 pub use crate::page::jms::scene::jms_scene;
 pub use crate::page::scene::scene;
 use crate::request::call::Call;

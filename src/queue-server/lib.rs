@@ -13,6 +13,7 @@
 
 mod brokers;
 mod creation;
+pub mod export;
 mod host;
 mod journal;
 mod partition;

@@ -3,6 +3,7 @@
 
 #![cfg(target_arch = "wasm32")]
 
+mod export;
 mod sink;
 
 use bytes::Bytes;
@@ -14,6 +15,7 @@ use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
 use tabmq_queue_server::{Input, Options, Output, Peer, PortUsers, ProtocolKind, Server, Sharing, SocketId};
 
+pub use export::JournalExport;
 pub use sink::Sink;
 pub use tabmq_sasl_web::SaslLoginHost;
 

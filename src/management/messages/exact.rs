@@ -75,14 +75,14 @@ fn texts(properties: &mut Properties) -> [(&'static str, &mut Option<Bytes>); 10
     ]
 }
 
-fn text_json(bytes: &[u8]) -> Json {
+pub fn text_json(bytes: &[u8]) -> Json {
     match std::str::from_utf8(bytes) {
         Ok(text) => text.into(),
         Err(_) => json!({ "base64": BASE64_STANDARD.encode(bytes) }),
     }
 }
 
-fn table_json(table: &Table) -> Json {
+pub fn table_json(table: &Table) -> Json {
     let header =
         |(name, value): &(Bytes, Value)| vec![text_json(name), value.type_name().into(), value_json(value)];
     table.0.iter().map(header).map(Json::Array).collect()

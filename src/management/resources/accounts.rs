@@ -96,7 +96,7 @@ pub fn user(call: &Call, name: &str) -> Reply<Json> {
     Ok(user_json(name, call.queues.user(name).ok_or_else(not_found)?))
 }
 
-fn user_json(name: &str, user: &User) -> Json {
+pub fn user_json(name: &str, user: &User) -> Json {
     json!({
         "name": name,
         "password_hash": BASE64_STANDARD.encode(&user.password_hash),
@@ -206,7 +206,7 @@ pub fn policy(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     Ok(policy_json(vhost, name, call.queues.policy(vhost, name).ok_or_else(not_found)?))
 }
 
-fn policy_json(vhost: &str, name: &str, policy: &Policy) -> Json {
+pub fn policy_json(vhost: &str, name: &str, policy: &Policy) -> Json {
     json!({
         "vhost": vhost,
         "name": name,

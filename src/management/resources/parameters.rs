@@ -74,7 +74,7 @@ pub fn shovel(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     Ok(parameter_json(vhost, SHOVEL, name, call.queues.parameter(vhost, SHOVEL, name).ok_or_else(not_found)?))
 }
 
-fn parameter_json(vhost: &str, component: &str, name: &str, value: &Value) -> Json {
+pub fn parameter_json(vhost: &str, component: &str, name: &str, value: &Value) -> Json {
     json!({ "vhost": vhost, "component": component, "name": name, "value": value_json(value) })
 }
 

@@ -22,6 +22,7 @@ use crate::brokers::{Brokers, Owner};
 use crate::creation::Creation;
 use catalog::Catalog;
 use changes::{Change, Changes};
+pub(crate) use convert::to_message;
 use readers::Readers;
 use settings::stream_settings;
 

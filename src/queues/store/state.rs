@@ -161,6 +161,11 @@ impl Store {
         self.contents.get_unpacked(id.0)?.message.as_ref()
     }
 
+    /// The offset of a content's first record, and the length of its whole value.
+    pub fn place_of(&self, id: MessageId) -> Option<(i64, u32)> {
+        self.contents.get(id.0).map(|content| (content.offset, content.bytes))
+    }
+
     /// Counts a committed content that is in memory, and makes room by dropping those that came first.
     pub(super) fn cache(&mut self, id: MessageId, memory: usize) {
         self.cache_order.push_back(id);

@@ -1,7 +1,7 @@
 // Drives a migration: opens the source, makes the plans of all steps, and only then runs and verifies each. docs/MIGRATE.md
 // says what it promises.
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError, TabmqOptionError } from '../base/index.js'
-import { asking, closingForMany } from '../platform/index.js'
+import { asking, closingForMany, planRabbitmq } from '../platform/index.js'
 import { withAdmin } from './admins.js'
 import { joined, noFindings } from './findings.js'
 import { planGroups } from './groups.js'
@@ -143,8 +143,9 @@ class Migration {
       for (const name of [...names, ...others].sort())
         this.#leaveOut('topic', name, 'stays behind, because there is no Kafka target')
 
-    if (options.queues && target && !options.rabbitmq)
-      this.#steps.set('queues', await planJournal({ ...context, target, topics }))
+    if (options.queues && options.rabbitmq)
+      this.#steps.set('queues', await planRabbitmq({ ...context, target: options.rabbitmq, topics }))
+    else if (options.queues && target) this.#steps.set('queues', await planJournal({ ...context, target, topics }))
     else if (hasJournal) this.#leaveOut('journal', JOURNAL_TOPIC, 'the queues are not selected, and stay behind')
     // Last, so that no consumer finds its offsets while their records are missing.
     if (groups) this.#steps.set('groups', groups)

@@ -147,6 +147,11 @@ export const openPath = undefined
 /** In Node. @type {typeof import('../node/migrate/temporary-folder.js').temporaryFolder | undefined} */
 export const temporaryFolder = undefined
 
+/** Plans a migration to RabbitMQ, in Node. @type {typeof import('../node/migrate/rabbitmq/index.js').planRabbitmq} */
+export async function planRabbitmq() {
+  throw new TabmqOptionError('to', 'can be RabbitMQ only in Node, because a page has no TCP. Migrate a snapshot there')
+}
+
 /** Serves the page of tabmq, in Node. @type {typeof import('../node/ui.js').serveUi} */
 export async function serveUi() {
   throw new KafkaJSNonRetriableError('A page cannot serve another one: ui works in Node only')

@@ -14,6 +14,7 @@ export {
   openFolder,
   openPath,
   persist,
+  planRabbitmq,
   prepared,
   readFolder,
   serveUi,

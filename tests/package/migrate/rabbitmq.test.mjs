@@ -1,0 +1,72 @@
+// Migrates queues over AMQP, with tabmq as the target. `make compare` runs the same cases with RabbitMQ.
+import assert from 'node:assert/strict'
+import { after } from 'node:test'
+import { openQueues } from '../../../dist/sdk/amqp.node.js'
+import { createCluster, migrate } from '../../../dist/sdk/node.js'
+import { addressOf, usualApiAddresses } from '../../../www/sdk/node/migrate/rabbitmq/address.js'
+import { matchesTopic } from '../../../www/sdk/node/migrate/rabbitmq/routes.js'
+import { MAIN, MORE, survivesKills } from '../../clients/migrate/rabbitmq/cases.mjs'
+import { apiOf, openSource } from '../../clients/migrate/rabbitmq/support.mjs'
+import { certificate } from '../../support/certificates.mjs'
+import { open, until } from '../../support/node.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
+
+const cluster = await createCluster({ brokers: 1, profile: 'lab' })
+after(() => cluster.close())
+const { amqpUrl = '', managementUrl = '' } = await cluster.listen({ amqpPort: 0, managementPort: 0 })
+const target = { amqpUrl, managementUrl, isReal: false, block }
+
+async function block() {
+  const queues = await openQueues(cluster)
+  cluster.injectFault({ api: 'Produce', topic: '__queues', error: 'KAFKA_STORAGE_ERROR', count: 'always' })
+  const written = apiOf(target)('PUT', 'global-parameters/blocked', { value: 1 })
+  await until('publishers are blocked', () => queues.state === 'blocked')
+  return async () => {
+    cluster.clearFaults()
+    await written
+    await until('publishers go on', () => queues.state === 'running')
+  }
+}
+
+for (const [name, run] of Object.entries(MAIN)) test(name, (t) => run(t, target))
+for (const [name, run] of Object.entries(MORE)) testMore(name, (t) => run(t, target))
+
+testMore('a migration that is killed loses nothing, and keeps the order', (t) => survivesKills(t, target, 2))
+
+testMore('amqps and an https management API work with a private CA', async (t) => {
+  const tls = await certificate(t)
+  const { cluster: from, client } = await openSource(t)
+  await client.assertQueue('work')
+  await client.send('', 'work', ['one'])
+  const secure = await open(t, { brokers: 1, config: {} })
+  const listening = await secure.listen({ amqpPort: 0, managementPort: 0, tls: { cert: tls.cert, key: tls.key } })
+  const options = { from, to: String(listening.amqpUrl), managementUrl: String(listening.managementUrl) }
+  await assert.rejects(migrate(options), /self.signed/)
+  assert.equal((await migrate({ ...options, ca: String(tls.cert) })).copied.messages, 1)
+})
+
+test("the management API's address is derived only from the usual ports", () => {
+  const derived = (/** @type {string} */ url) => usualApiAddresses(addressOf(url)).map(({ url }) => url.origin)
+  assert.deepEqual(derived('amqp://[::1]/shop'), ['http://[::1]:15672'])
+  assert.deepEqual(derived('amqps://a:b@mq.example'), ['https://mq.example:15671', 'https://mq.example'])
+  assert.deepEqual(derived('amqp://mq.example:5673'), [])
+  for (const url of ['amqp://ann:se/cret@mq.example', 'amqp://ann:1/cret@mq.example', 'amqp://ann:%cret@mq.example'])
+    assert.throws(
+      () => addressOf(url),
+      (/** @type {Error} */ { name, message }) => name === 'TabmqOptionError' && !/cret/.test(message),
+    )
+})
+
+test('a topic pattern matches as in RabbitMQ', () => {
+  const keys = ['', 'a', 'a.b', 'a.b.c', 'a..c']
+  const matching = (/** @type {string} */ pattern) => keys.filter((key) => matchesTopic(pattern, key))
+  assert.deepEqual(['#', '*', '', 'a.#', 'a.*.c', '#.b.#', '*.*'].map(matching), [
+    keys,
+    ['a'],
+    [''],
+    keys.slice(1),
+    ['a.b.c', 'a..c'],
+    ['a.b', 'a.b.c'],
+    ['a.b'],
+  ])
+})

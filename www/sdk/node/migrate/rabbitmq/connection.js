@@ -1,0 +1,175 @@
+// A connection to one virtual host of the target. Every wait ends: with the signal, with the connection, or after a time.
+import { KafkaJSNonRetriableError } from '../../../base/index.js'
+import { within } from '../../../platform/index.js'
+import { shown } from './address.js'
+import { amqplib } from './libraries.js'
+
+const CONNECT_MS = 15_000
+const ANSWER_MS = 60_000
+const BLOCKED_MS = 30_000
+const CLOSE_MS = 10_000
+
+/** AMQP's reply codes. */
+export const [ACCESS_REFUSED, NOT_FOUND, RESOURCE_LOCKED, PRECONDITION_FAILED] = [403, 404, 405, 406]
+
+/**
+ * @typedef {import('amqplib').ConfirmChannel} Channel
+ * @typedef {{ code: number, text: string }} Refusal how the broker has closed a channel
+ * @typedef {{ signal: AbortSignal, log: { warn: (text: string) => void } }} Watchers
+ */
+
+export class Connection {
+  #model
+  #where
+  #signal
+  /** For `ask`. @type {Channel | undefined} */ #channel
+  /** @type {Set<(error: unknown) => void>} */ #waiting = new Set()
+  /** @type {unknown} */ #failure
+  /** @type {NodeJS.Timeout | undefined} */ #blockTimer
+  /** While a plan is made, a blocked connection is reported at once. */ isPatient = false
+
+  /**
+   * Resolves with undefined if the virtual host is missing, or the user has no access to it.
+   * @param {import('./address.js').Address} address @param {string} vhost @param {Watchers} watchers
+   */
+  static async open(address, vhost, watchers) {
+    const { isSecure, host, port, username, password, heartbeat, tls } = address
+    const url = { protocol: isSecure ? 'amqps' : 'amqp', hostname: host, port, username, password, heartbeat }
+    const opening = new AbortController()
+    const giveUp = () => opening.abort()
+    const options = { noDelay: true, signal: opening.signal, clientProperties: { connection_name: 'tabmq migrate' } }
+    watchers.signal.throwIfAborted()
+    watchers.signal.addEventListener('abort', giveUp)
+    try {
+      const connecting = amqplib().connect({ ...url, vhost: encodeURIComponent(vhost) }, { ...options, ...tls })
+      const model = await within(CONNECT_MS, connecting, () => new Error(`no answer in ${CONNECT_MS / 1000} s`))
+      return new Connection(model, `RabbitMQ at ${shown(address)}`, watchers)
+    } catch (error) {
+      giveUp()
+      watchers.signal.throwIfAborted()
+      if (error.code === 530 || /ConnectionOpenOk|NOT.ALLOWED/.test(error.message)) return undefined
+      const text = `Can't connect to RabbitMQ at ${shown(address)} as user '${username}': ${reasonOf(error)}`
+      throw new KafkaJSNonRetriableError(text, { cause: error })
+    } finally {
+      watchers.signal.removeEventListener('abort', giveUp)
+    }
+  }
+
+  /** @param {import('amqplib').ChannelModel} model @param {string} where @param {Watchers} watchers */
+  constructor(model, where, { signal, log }) {
+    this.#model = model
+    this.#where = where
+    this.#signal = signal
+    signal.addEventListener('abort', this.#abort)
+    const lost = (/** @type {Error | undefined} */ error) =>
+      this.#fail(this.#error(`has closed the connection${error ? `: ${reasonOf(error)}` : ''}`, error))
+    model.on('error', lost).on('close', lost)
+    model.on('blocked', (reason) => {
+      const fail = () => this.#fail(this.#error(`blocks publishers (${reason}). Clear its alarm, and run this again`))
+      if (!this.isPatient) return fail()
+      log.warn(`${where} has blocked publishers (${reason}). The migration waits up to ${BLOCKED_MS / 1000} s.`)
+      this.#blockTimer ??= setTimeout(fail, BLOCKED_MS)
+    })
+    model.on('unblocked', () => this.#stopBlockTimer())
+  }
+
+  /** @returns {string | undefined} */
+  get clusterName() {
+    return this.#model.connection.serverProperties.cluster_name
+  }
+
+  /** The most bytes of a frame, and so of a message's properties. */
+  get frameBytesMax() {
+    return /** @type {{ frameMax?: number }} */ (this.#model.connection).frameMax || Infinity
+  }
+
+  /** @param {(error: Error) => void} [closed] gets the broker's reason for closing the channel */
+  async openChannel(closed = () => {}) {
+    return (await this.wait(() => this.#model.createConfirmChannel())).on('error', closed)
+  }
+
+  /**
+   * Makes a request that the broker may refuse.
+   * @template T @param {(channel: Channel) => Promise<T>} request
+   * @returns {Promise<{ value: T, refusal?: undefined } | { value?: undefined, refusal: Refusal }>}
+   */
+  async attempt(request) {
+    const channel = (this.#channel ??= await this.openChannel())
+    /** @type {Refusal | undefined} */ let refusal
+    const closed = (/** @type {Error & { code?: number }} */ error) => {
+      refusal = { code: error.code ?? 0, text: reasonOf(error) }
+      this.#channel = undefined
+    }
+    channel.on('error', closed)
+    try {
+      return { value: await this.wait(() => request(channel)) }
+    } catch (error) {
+      if (refusal) return { refusal }
+      throw error
+    } finally {
+      channel.off('error', closed)
+    }
+  }
+
+  /** Makes a request that must succeed. @template T @param {(channel: Channel) => Promise<T>} request */
+  async ask(request) {
+    const answer = await this.attempt(request)
+    if (answer.refusal) throw this.refused(answer.refusal.text)
+    return answer.value
+  }
+
+  /** @param {string} reason the broker's */
+  refused(reason) {
+    return this.#error(`refuses: ${reason}`)
+  }
+
+  /** @template T @param {() => Promise<T>} work @returns {Promise<T>} */
+  async wait(work) {
+    if (this.#failure) throw this.#failure
+    /** @type {(error: unknown) => void} */ let fail = () => {}
+    const timer = setTimeout(() => this.#fail(this.#error(`has not answered for ${ANSWER_MS / 1000} s`)), ANSWER_MS)
+    try {
+      return await new Promise((resolve, reject) => {
+        this.#waiting.add((fail = reject))
+        work().then(resolve, reject)
+      })
+    } catch (error) {
+      throw this.#failure ?? error
+    } finally {
+      clearTimeout(timer)
+      this.#waiting.delete(fail)
+    }
+  }
+
+  async close() {
+    const hasFailed = Boolean(this.#failure)
+    this.#signal.removeEventListener('abort', this.#abort)
+    this.#stopBlockTimer()
+    if (!hasFailed) await within(CLOSE_MS, this.#model.close(), () => new Error()).catch(() => {})
+    this.#fail(this.#error('is no longer connected'))
+    const { stream } = /** @type {{ stream?: import('node:net').Socket }} */ (this.#model.connection)
+    // With an error, so that amqplib also stops its heartbeats.
+    stream?.destroy(new Error('closed'))
+  }
+
+  #abort = () => this.#fail(this.#signal.reason)
+
+  #stopBlockTimer() {
+    clearTimeout(this.#blockTimer)
+    this.#blockTimer = undefined
+  }
+
+  /** @param {unknown} error */
+  #fail(error) {
+    this.#failure ??= error
+    for (const fail of this.#waiting) fail(this.#failure)
+  }
+
+  /** @param {string} text @param {unknown} [cause] */
+  #error(text, cause) {
+    return new KafkaJSNonRetriableError(`${this.#where} ${text}`, { cause })
+  }
+}
+
+/** The broker's own words, if amqplib quotes them. @param {Error & { code?: unknown }} error */
+export const reasonOf = ({ message, code }) => /with message "(.*)"$/s.exec(message)?.[1] ?? (message || String(code))

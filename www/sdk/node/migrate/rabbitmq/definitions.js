@@ -1,0 +1,127 @@
+// The source's definitions: from the JSON of src/management/migration.rs to the form that the other files use.
+import { createHash } from 'node:crypto'
+
+/**
+ * `Exact` values are those of src/management/messages/exact.rs.
+ * @typedef {string | { base64: string }} ExactText
+ * @typedef {[ExactText, string, unknown][]} ExactTable
+ * @typedef {{ typed: Record<string, unknown>, plain: Record<string, unknown> }} Arguments for amqplib, and as JSON has them
+ *
+ * @typedef {{ name: string, type: string, durable: boolean, auto_delete: boolean, internal: boolean, id?: number | null }} ExchangeFields
+ *   `id`: that of its delayed messages
+ * @typedef {{ name: string, type: string, durable: boolean, auto_delete: boolean, id: number, policy?: string | null,
+ *   topic?: string | null, topic_id?: string | null, positions?: [number, number][], is_of_shovel?: boolean }} QueueFields
+ * @typedef {{ source: string, destination: string, destination_type: string, routing_key: ExactText, rank?: number | null }} BindingFields
+ * @typedef {ExchangeFields & { args: Arguments }} Exchange
+ * @typedef {QueueFields & { args: Arguments }} Queue
+ * @typedef {{ source: string, destination: string, isToQueue: boolean, key: string, args: Arguments }} Binding
+ * @typedef {{ name: string, pattern: string, 'apply-to': string, priority: number, definition: Record<string, unknown> }} Policy
+ * @typedef {{ name: string, component: string, value: Record<string, unknown> }} Parameter
+ * @typedef {{ user: string, configure: string, write: string, read: string }} Permission
+ * @typedef {{ name: string, password_hash: string, hashing_algorithm: string, tags: string[] }} User
+ * @typedef {{ name: string, metadata: { description: string, tags: string[], default_queue_type: string },
+ *   permissions: Permission[], policies: Policy[], parameters: Parameter[] }} VhostFields
+ * @typedef {VhostFields & { exchanges: Exchange[], queues: Queue[], bindings: Binding[] }} Vhost
+ * @typedef {{ users: User[], global_parameters: { name: string, value: unknown }[] }} Globals
+ * @typedef {Globals & { vhosts: Vhost[] }} Definitions
+ * @typedef {Globals & { vhosts: (VhostFields & { exchanges: (ExchangeFields & { arguments: ExactTable })[],
+ *   queues: (QueueFields & { arguments: ExactTable })[], bindings: (BindingFields & { arguments: ExactTable })[] })[] }} Exported
+ */
+
+/** Each virtual host has them. @param {string} name */
+export const isBuiltIn = (name) => name === '' || name.startsWith('amq.')
+
+/** @param {Vhost} vhost */
+export const isUsed = ({ queues, exchanges, policies, parameters, bindings }) =>
+  queues.length + policies.length + parameters.length + bindings.length > 0 ||
+  exchanges.some(({ name }) => !isBuiltIn(name))
+
+/** The name in a plan. @param {{ name: string }} vhost @param {string} name */
+export const nameIn = (vhost, name) => (vhost.name === '/' ? name : `${vhost.name}/${name}`)
+
+/** Stands for a definition in the progress. @param {...unknown} parts */
+export const digestOf = (...parts) => createHash('sha256').update(canonical(parts)).digest('base64url').slice(0, 12)
+
+/** JSON in which the order of keys does not count. @param {unknown} value */
+export const canonical = (value) =>
+  JSON.stringify(value, (_, part) =>
+    part?.constructor === Object ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
+  )
+
+/** @param {Record<string, unknown>} plain @returns {Arguments} */
+export const fromJson = (plain) => ({ typed: { ...plain }, plain: { ...plain } })
+
+/** A binding of the management API. @param {BindingFields & { arguments: Record<string, unknown> }} binding @returns {Binding} */
+export const bindingOfJson = (binding) => bindingOf(binding, fromJson(binding.arguments))
+
+/** @param {Exported} exported @param {import('../../../migrate/step.js').Omission[]} leftOut @returns {Definitions} */
+export function definitionsOf(exported, leftOut) {
+  const vhosts = exported.vhosts.map((vhost) => {
+    const withArguments = /** @template {{ arguments: ExactTable }} T @param {T} one */ (one) => ({
+      ...one,
+      args: argumentsOf(one.arguments),
+    })
+    for (const { source, destination, routing_key: key } of vhost.bindings)
+      if (typeof key !== 'string') {
+        const text = `its key is not UTF-8. Let the application bind '${destination}' again`
+        leftOut.push({ kind: 'binding', name: nameIn(vhost, source), text, losesMessages: false })
+      }
+    // The order of its bindings decides where a consistent-hash exchange sends a key.
+    const bindings = vhost.bindings
+      .filter(({ routing_key: key }) => typeof key === 'string')
+      .sort((one, other) => (one.rank ?? 0) - (other.rank ?? 0))
+      .map((binding) => bindingOf(binding, argumentsOf(binding.arguments)))
+    return {
+      ...vhost,
+      exchanges: vhost.exchanges.map(withArguments),
+      queues: vhost.queues.map(withArguments),
+      bindings,
+    }
+  })
+  return { ...exported, vhosts }
+}
+
+/** @param {BindingFields} fields @param {Arguments} args @returns {Binding} */
+const bindingOf = ({ source, destination, destination_type: type, routing_key: key }, args) => ({
+  source,
+  destination,
+  isToQueue: type === 'queue',
+  key: String(key),
+  args,
+})
+
+/** @param {ExactTable} table @returns {Arguments} */
+function argumentsOf(table) {
+  // Backwards, because of two equal names the first counts.
+  const values = table.map(([name, type, value]) => ({ name: String(textOf(name)), ...valueOf(type, value) })).reverse()
+  return {
+    typed: Object.fromEntries(values.map(({ name, typed }) => [name, typed])),
+    plain: Object.fromEntries(values.map(({ name, plain }) => [name, plain])),
+  }
+}
+
+const textOf = (/** @type {ExactText} */ text) => (typeof text === 'string' ? text : Buffer.from(text.base64, 'base64'))
+
+/** @param {string} type @param {unknown} value @returns {{ typed: unknown, plain: unknown }} */
+function valueOf(type, value) {
+  if (type === 'void' || type === 'bool') return { typed: value, plain: value }
+  if (type === 'longstr' || type === 'binary') {
+    const typed = textOf(type === 'binary' ? { base64: String(value) } : /** @type {ExactText} */ (value))
+    return { typed, plain: String(typed) }
+  }
+  if (type === 'table') {
+    const { typed, plain } = argumentsOf(/** @type {ExactTable} */ (value))
+    return { typed: { '!': 'table', value: typed }, plain }
+  }
+  if (type === 'array') {
+    const values = /** @type {[string, unknown][]} */ (value).map((element) => valueOf(...element))
+    return { typed: values.map(({ typed }) => typed), plain: values.map(({ plain }) => plain) }
+  }
+  if (type === 'decimal') {
+    const [places, digits] = /** @type {number[]} */ (value)
+    return { typed: { '!': type, value: { places, digits } }, plain: digits / 10 ** places }
+  }
+  // amqplib takes the digits of a 64-bit number without rounding.
+  const exact = type === 'long' || type === 'timestamp' ? value : Number(value)
+  return { typed: { '!': type === 'signedint' ? 'int' : type, value: exact }, plain: Number(value) }
+}

@@ -1,0 +1,227 @@
+// The step of a migration that moves the queues to RabbitMQ. docs/MIGRATE.md says what it promises.
+import { TabmqOptionError } from '../../../base/index.js'
+import { addressOf, apiAddressOf } from './address.js'
+import { Api } from './api.js'
+import { Backlog } from './backlog.js'
+import { countOf } from './contents.js'
+import { definitionsOf, isUsed, nameIn } from './definitions.js'
+import { addFromMemory } from './running-source.js'
+import {
+  Settings,
+  globalSettings,
+  hasShovelPlugin,
+  obstacleTo,
+  permissionSetting,
+  shovelSetting,
+  userSetting,
+  vhostSetting,
+} from './settings.js'
+import { Target } from './target.js'
+import { VhostMove } from './vhost.js'
+
+const IN_MEMORY =
+  "The source is running. Its transient messages (amqplib's default) and non-durable queues are only in its memory, and DON'T MOVE. To move them, give the address of its management API with --source-management-url."
+
+/**
+ * @typedef {import('../../../migrate/step.js').Context<string>} Context
+ * @typedef {import('../../../migrate/step.js').Step} Step
+ * @typedef {import('./definitions.js').Definitions} Definitions
+ */
+
+/** @param {Context} context @returns {Promise<Step>} */
+export async function planRabbitmq(context) {
+  const step = new RabbitmqStep(context)
+  try {
+    await step.plan()
+    return step
+  } catch (error) {
+    await step.close()
+    throw error
+  }
+}
+
+class RabbitmqStep {
+  /** @type {Step['items']} */ items = []
+  /** @type {Step['conflicts']} */ conflicts = []
+  /** @type {Step['missingPermissions']} */ missingPermissions = []
+  /** @type {Step['leftOut']} */ leftOut = []
+  /** @type {string[]} */ warnings = []
+  #context
+  #target
+  /** @type {Backlog | undefined} */ #backlog
+  /** The name on the target of each virtual host that moves. @type {Map<string, string>} */ #names = new Map()
+  /** Those that have something to do. @type {VhostMove[]} */ #moves = []
+  #vhosts
+  #accounts
+  #shovels
+
+  /** @param {Context} context */
+  constructor(context) {
+    this.#context = context
+    this.#target = new Target(addressOf(context.target, context.options.ca), this, context)
+    this.#vhosts = new Settings(this.#target)
+    this.#accounts = new Settings(this.#target)
+    this.#shovels = new Settings(this.#target)
+  }
+
+  async plan() {
+    const { source, options, signal } = this.#context
+    const target = this.#target
+    for (const name of target.address.ignored)
+      this.warnings.push(`The parameter '${name}' of the RabbitMQ URL has no effect.`)
+    await target.open(options.managementUrl)
+    const backlog = (this.#backlog = await Backlog.open(source, signal))
+    if (!backlog) return void this.warnings.push('The source has no queues, so nothing moves to RabbitMQ.')
+    backlog.user = target.onlyUser
+    this.warnings.push(...backlog.warnings)
+    const definitions = definitionsOf(backlog.definitions(), this.leftOut)
+    await this.#addFromMemory(definitions, backlog)
+    const moves = await this.#planVhosts(definitions, backlog)
+    for (const move of moves) await move.plan()
+    const done = new Set(moves.flatMap((move) => [...move.done]))
+    await this.#planShovels(definitions, await this.#planAccounts(definitions, done), done)
+    const hasMore = this.#accounts.digests.length + this.#shovels.digests.length > 0
+    this.#moves = moves.filter((move) => hasMore || move.hasWork)
+    if (source.isLive && this.#count > 0)
+      this.warnings.push(
+        'Messages that are copied stay in the running source. Stop its consumers, or both sides process them.',
+      )
+  }
+
+  /** @type {Step['run']} */
+  async run({ onProgress }) {
+    let done = 0
+    await this.#vhosts.apply()
+    for (const move of this.#moves) await move.begin()
+    onProgress({ done, of: this.#count })
+    for (const move of this.#moves)
+      await move.copy((name, count) => onProgress({ name, done: (done += count), of: this.#count }))
+    await this.#accounts.apply()
+    return { messages: done }
+  }
+
+  /** Shovels change the lengths of queues, so they start only when these are verified. @type {Step['verify']} */
+  async verify({ onProgress }) {
+    let done = 0
+    for (const move of this.#moves) {
+      await move.verifyMessages()
+      await move.verifyDefinitions()
+      onProgress({ done: (done += move.count), of: this.#count })
+    }
+    await this.#vhosts.verify()
+    await this.#accounts.verify()
+    for (const move of this.#moves) await move.finish(this.#accounts.digests)
+    if (this.#shovels.digests.length === 0) return
+    await this.#shovels.apply()
+    await this.#shovels.verify()
+    for (const move of this.#moves) await move.remember(this.#shovels.digests)
+  }
+
+  async close() {
+    await Promise.all([this.#target.close(), this.#backlog?.close()])
+  }
+
+  get #count() {
+    return this.#moves.reduce((sum, { count }) => sum + count, 0)
+  }
+
+  /** @param {Definitions} definitions @param {Backlog} backlog */
+  async #addFromMemory(definitions, backlog) {
+    const { source, options, signal } = this.#context
+    const { sourceManagementUrl: url, ca } = options
+    if (url === undefined) return void (source.isLive && this.warnings.unshift(IN_MEMORY))
+    if (!source.isLive) throw new TabmqOptionError('sourceManagementUrl', 'works only with a running source')
+    const api = new Api(apiAddressOf('sourceManagementUrl', url, ca === undefined ? {} : { ca }), signal)
+    await addFromMemory(await api.logIn(), definitions, backlog, this.leftOut)
+  }
+
+  /**
+   * The source's virtual host that the URL's receives, if it has another name.
+   * @param {import('./definitions.js').Vhost[]} used
+   */
+  async #renamed(used) {
+    const target = this.#target
+    const named = target.address.vhost
+    const main = used.find(({ name }) => name === '/') ?? (used.length === 1 ? used[0] : undefined)
+    if (!main || used.some(({ name }) => name === named)) return undefined
+    // `/` is also what a URL without a virtual host means.
+    const keepsName = named === '/' && (target.api?.may('administrator') || (await target.connect(main.name)))
+    return keepsName ? undefined : main
+  }
+
+  /** @param {Definitions} definitions @param {Backlog} backlog */
+  async #planVhosts({ vhosts }, backlog) {
+    const target = this.#target
+    const renamed = await this.#renamed(vhosts.filter(isUsed))
+    const named = target.address.vhost
+    if (renamed) this.warnings.push(`The source's virtual host '${renamed.name}' becomes '${named}' on the target.`)
+    const moves = []
+    for (const vhost of vhosts) {
+      if (!isUsed(vhost) && (renamed ? [named, '/'].includes(vhost.name) : vhost.name === '/' && named !== '/'))
+        continue
+      const name = vhost === renamed ? named : vhost.name
+      const connection = await target.connect(name)
+      const obstacle = connection ? undefined : obstacleTo(target, 'administrator')
+      if (obstacle) {
+        let count = 0
+        for (const { id } of [...vhost.queues, ...vhost.exchanges]) count += id ? await countOf(id, backlog) : 0
+        const text = `the user has no access to it on the target, so its ${count} messages stay behind. Creating it ${obstacle}`
+        const losesMessages = count > 0 || vhost.queues.some(({ topic }) => topic)
+        this.leftOut.push({ kind: 'virtual host', name, text, losesMessages })
+        continue
+      }
+      this.#names.set(vhost.name, name)
+      if (connection) this.items.push({ kind: 'virtual host', name, action: 'reuse', counts: {} })
+      else await this.#vhosts.plan(vhostSetting(vhost, name), new Set())
+      if (!isUsed(vhost)) continue
+      if (!connection && target.vhosts.has(name))
+        this.missingPermissions.push({ on: 'rabbitmq', operation: 'access', resourceType: 'VirtualHost', name })
+      else moves.push(new VhostMove({ source: this.#context.source, backlog, target, vhost }, name, connection))
+    }
+    return moves
+  }
+
+  /** Resolves with the users that move. @param {Definitions} definitions @param {Set<string>} done */
+  async #planAccounts(definitions, done) {
+    const target = this.#target
+    const logins = [target.address.username, target.api?.username]
+    const users = new Set()
+    for (const user of definitions.users) {
+      const { name } = user
+      const why =
+        name === 'guest' ? 'its password is well known' : logins.includes(name) && 'the migration logs in with it'
+      if (why) {
+        const text = `is neither created nor changed, nor are its permissions, because ${why}`
+        this.leftOut.push({ kind: 'user', name, text, losesMessages: false })
+        continue
+      }
+      await this.#accounts.plan(userSetting(user), done)
+      if (!obstacleTo(target, 'administrator')) users.add(name)
+    }
+    for (const vhost of definitions.vhosts) {
+      const name = this.#names.get(vhost.name)
+      if (name === undefined) continue
+      for (const permission of vhost.permissions.filter(({ user }) => users.has(user)))
+        await this.#accounts.plan(permissionSetting(vhost, name, permission), done, !target.vhosts.has(name))
+    }
+    for (const setting of globalSettings(definitions)) await this.#accounts.plan(setting, done)
+    return users
+  }
+
+  /** @param {Definitions} definitions @param {Set<string>} users that move @param {Set<string>} done */
+  async #planShovels({ vhosts }, users, done) {
+    const target = this.#target
+    /** @type {boolean | undefined} */ let hasPlugin
+    for (const vhost of vhosts) {
+      const name = this.#names.get(vhost.name)
+      if (name === undefined) continue
+      for (const shovel of vhost.parameters) {
+        const setting = shovelSetting(vhost, shovel, this.#names, users)
+        hasPlugin ??= !target.api || (await hasShovelPlugin(target.api))
+        const text = setting ? 'the target lacks the plugin rabbitmq_shovel' : 'uses a virtual host that does not move'
+        if (setting && hasPlugin) await this.#shovels.plan(setting, done, !target.vhosts.has(name))
+        else this.leftOut.push({ kind: 'shovel', name: nameIn(vhost, shovel.name), text, losesMessages: false })
+      }
+    }
+  }
+}

@@ -1,0 +1,52 @@
+// Asks the target what it allows, with requests that can't change anything. They need no management API, and also work
+// with users from LDAP or OAuth.
+import { ACCESS_REFUSED, PRECONDITION_FAILED } from './connection.js'
+import { EXCHANGE, NOWHERE } from './names.js'
+
+/** @typedef {import('./connection.js').Connection} Connection @typedef {'configure' | 'write' | 'read'} Operation */
+
+/**
+ * A permission is a pattern of names, which holds for queues and exchanges alike. The broker checks it first, and then
+ * finds that the request is invalid or has no effect.
+ * @param {Connection} connection @param {Operation} operation @param {string} name
+ */
+export async function isPermitted(connection, operation, name) {
+  const { refusal } = await connection.attempt(async (channel) => {
+    if (operation === 'configure') await channel.assertQueue(name, { arguments: { 'x-message-ttl': -1 } })
+    else if (operation === 'write') await channel.unbindQueue(name || 'amq.default', EXCHANGE, NOWHERE)
+    else await channel.unbindQueue(NOWHERE, name, NOWHERE)
+  })
+  const subject = operation === 'read' ? 'access to exchange' : 'access to queue'
+  return !(refusal?.code === ACCESS_REFUSED && refusal.text.includes(subject))
+}
+
+/** True if the user may publish with the `user_id` of another, as the tag `impersonator` allows. @param {Connection} connection */
+export const mayImpersonate = async (connection) => !(await publishNowhere(connection, 0, { userId: NOWHERE }))
+
+/** The target's limit for a body, if it is below this size. @param {Connection} connection @param {number} bytes */
+export async function bodyLimitBelow(connection, bytes) {
+  const refusal = await publishNowhere(connection, bytes, {})
+  if (refusal?.code !== PRECONDITION_FAILED) return undefined
+  return Number(/max size (\d+)/.exec(refusal.text)?.[1] ?? bytes - 1)
+}
+
+/**
+ * False if the exchange's plugin is missing. RabbitMQ 3 then closes the connection, so this needs one of its own.
+ * @param {Connection} connection @param {import('./definitions.js').Exchange} exchange
+ */
+export async function hasExchangeType(connection, { type, args }) {
+  const invalid = { arguments: { ...args.typed, 'alternate-exchange': 0 } }
+  const reason = await connection
+    .attempt((channel) => channel.assertExchange(NOWHERE, type, invalid))
+    .then(({ refusal }) => refusal?.text ?? '', String)
+  return !/(unknown|invalid) exchange type/.test(reason)
+}
+
+/** @param {Connection} connection @param {number} bytes @param {import('amqplib').Options.Publish} properties */
+async function publishNowhere(connection, bytes, properties) {
+  const { refusal } = await connection.attempt((channel) => {
+    channel.publish('', NOWHERE, Buffer.alloc(bytes), properties)
+    return channel.waitForConfirms()
+  })
+  return refusal
+}

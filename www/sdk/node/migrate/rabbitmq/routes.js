@@ -1,0 +1,58 @@
+// Chooses the exchange through which a message reaches its queue. Its own exchange is used if that leads to this queue and
+// to no other, so that consumers see the same name. The routing key is kept in any case.
+import { EXCHANGE } from './names.js'
+
+const CACHED_KEYS_MAX = 10_000
+
+/**
+ * An exchange that the user may publish to, with all the bindings that it will have during the copy.
+ * @typedef {{ type: string, bindings: Pick<import('./definitions.js').Binding, 'destination' | 'isToQueue' | 'key'>[] }} Routing
+ * @typedef {Pick<import('./backlog.js').Message, 'exchange' | 'key' | 'hasMoreKeys'>} Envelope
+ */
+
+/**
+ * @param {string} queue @param {(exchange: string) => Routing | undefined} routingOf
+ * @returns {(message: Envelope) => string}
+ */
+export function routerFor(queue, routingOf) {
+  /** @type {Map<string, Routing | undefined>} */ const routings = new Map()
+  /** @type {Map<string, boolean>} */ const known = new Map()
+  /** @param {Envelope} message @param {string} key */
+  function reachesOnlyQueue({ exchange, hasMoreKeys }, key) {
+    if (exchange === '') return key === queue && !hasMoreKeys
+    if (!routings.has(exchange)) routings.set(exchange, routingOf(exchange))
+    const { type = '', bindings = [] } = routings.get(exchange) ?? {}
+    if (!['direct', 'topic', 'fanout'].includes(type) || key.includes('\ufffd')) return false
+    let isReached = false
+    for (const binding of bindings) {
+      const isOwn = binding.isToQueue && binding.destination === queue
+      const matches = type === 'fanout' || (type === 'direct' ? binding.key === key : matchesTopic(binding.key, key))
+      if (!isOwn && (matches || hasMoreKeys)) return false
+      isReached ||= matches
+    }
+    return isReached
+  }
+  return (message) => {
+    const key = message.key.toString()
+    const name = `${message.exchange.length} ${message.exchange}${Number(message.hasMoreKeys)}${key}`
+    if (known.size === CACHED_KEYS_MAX) known.clear()
+    if (!known.has(name)) known.set(name, reachesOnlyQueue(message, key))
+    return known.get(name) ? message.exchange : EXCHANGE
+  }
+}
+
+/** @param {string} pattern @param {string} key */
+export function matchesTopic(pattern, key) {
+  const wordsOf = (/** @type {string} */ text) => (text === '' ? [] : text.split('.'))
+  const words = wordsOf(key)
+  // For each number of words, whether the pattern so far matches that many.
+  let matched = Array.from({ length: words.length + 1 }, (_, count) => count === 0)
+  for (const step of wordsOf(pattern)) {
+    const first = matched.indexOf(true)
+    if (first < 0) return false
+    matched = matched.map((_, count, before) =>
+      step === '#' ? count >= first : count > 0 && before[count - 1] && (step === '*' || step === words[count - 1]),
+    )
+  }
+  return matched[words.length]
+}

@@ -1,0 +1,92 @@
+// What a running queue server has only in memory: transient messages, and queues and exchanges that are not durable. Its
+// management API shows them without delivering anything.
+import { TabmqOptionError } from '../../../base/index.js'
+import { pathOf } from './api.js'
+import { bindingOfJson, fromJson, nameIn } from './definitions.js'
+
+/** The ids of one request. */
+const READ_COUNT = 500
+
+/**
+ * @typedef {{ vhost: string, arguments: Record<string, unknown> }} Listed
+ * @typedef {Listed & Omit<import('./definitions.js').QueueFields, 'id'> & { exclusive: boolean, messages: number,
+ *   kafka_only?: boolean }} ListedQueue
+ * @typedef {{ ready_count: number, unacked_count: number, ready: number[], unacked: [number, unknown][] }} Ids
+ *   `ready`: the first id and the length of each run
+ */
+
+/**
+ * Adds them to the definitions and the backlog.
+ * @param {import('./api.js').Api} api @param {import('./definitions.js').Definitions} definitions
+ * @param {import('./backlog.js').Backlog} backlog @param {import('../../../migrate/step.js').Omission[]} leftOut
+ */
+export async function addFromMemory(api, definitions, backlog, leftOut) {
+  if (!api.may('administrator'))
+    throw new TabmqOptionError('sourceManagementUrl', 'needs the login of an administrator')
+  let lastId = 0
+  for (const vhost of definitions.vhosts) {
+    /** @type {ListedQueue[] | undefined} */ const all = await api.get(
+      `${pathOf('queues', vhost.name)}?disable_stats=true`,
+    )
+    const listed = all?.filter((queue) => !queue.kafka_only)
+    const stored = new Map(vhost.queues.map((queue) => [queue.name, queue]))
+    if (!listed || listed.some(({ name, durable }) => durable && !stored.has(name)))
+      throw new TabmqOptionError(
+        'sourceManagementUrl',
+        'has other queues than the source. Is it that of another server?',
+      )
+    for (const one of listed.filter(({ type }) => type !== 'stream')) {
+      const leaveOut = (/** @type {string} */ text, /** @type {boolean} */ losesMessages) =>
+        leftOut.push({ kind: 'queue', name: nameIn(vhost, one.name), text, losesMessages })
+      if (one.exclusive) {
+        leaveOut(`is exclusive, and ends with its connection, as do its ${one.messages} messages`, false)
+        continue
+      }
+      // The ids of the journal's queues come from the clock, and are far larger.
+      const queue = stored.get(one.name) ?? { ...one, id: ++lastId, args: fromJson(one.arguments) }
+      if (!stored.has(one.name)) vhost.queues.push(queue)
+      const unlisted = await addMessages(api, pathOf('tabmq', 'queues', vhost.name, one.name), queue.id, backlog)
+      if (unlisted > 0) leaveOut(`is too long for the source's API, so up to ${unlisted} transient messages stay`, true)
+    }
+    await addRouting(api, vhost)
+  }
+}
+
+/** @param {import('./api.js').Api} api @param {import('./definitions.js').Vhost} vhost */
+async function addRouting(api, vhost) {
+  /** @type {{ exchanges: (Listed & import('./definitions.js').ExchangeFields)[], bindings: (Listed & import('./definitions.js').BindingFields)[] } | undefined} */
+  const listed = await api.get(pathOf('definitions', vhost.name))
+  for (const exchange of listed?.exchanges.filter(({ durable }) => !durable) ?? [])
+    vhost.exchanges.push({ ...exchange, args: fromJson(exchange.arguments) })
+  const transient = (/** @type {{ name: string, durable: boolean }[]} */ all) =>
+    new Set(all.filter(({ durable }) => !durable).map(({ name }) => name))
+  const [queues, exchanges] = [transient(vhost.queues), transient(vhost.exchanges)]
+  for (const binding of listed?.bindings.map(bindingOfJson) ?? [])
+    if (exchanges.has(binding.source) || (binding.isToQueue ? queues : exchanges).has(binding.destination))
+      vhost.bindings.push(binding)
+}
+
+/**
+ * Resolves with the number of messages whose ids the server has not listed.
+ * @param {import('./api.js').Api} api @param {string} path @param {number} queue @param {import('./backlog.js').Backlog} backlog
+ */
+async function addMessages(api, path, queue, backlog) {
+  /** @type {Ids | undefined} */ const listed = await api.get(`${path}/ids`)
+  if (!listed) return 0
+  let unlisted = listed.ready_count + listed.unacked_count
+  /** @type {number[]} */ let ids = []
+  async function read() {
+    const response = await api.call('POST', `${path}/read`, { ids })
+    backlog.add(queue, response)
+    /** @type {{ more: boolean, messages: { id: number }[] }} */ const { more, messages } = JSON.parse(response)
+    ids = more ? ids.slice(Math.max(0, ids.indexOf(messages.at(-1)?.id ?? -1)) + 1) : []
+  }
+  const runs = [...listed.ready, ...listed.unacked.flatMap(([id]) => [id, 1])]
+  for (let at = 0; at < runs.length; at += 2)
+    for (let id = runs[at]; id < runs[at] + runs[at + 1]; id++, unlisted--) {
+      if (!backlog.has(queue, id)) ids.push(id)
+      if (ids.length === READ_COUNT) await read()
+    }
+  while (ids.length > 0) await read()
+  return unlisted
+}

@@ -1,0 +1,178 @@
+// The definitions that only the management API can make: virtual hosts, policies, users, permissions and parameters.
+import { KafkaJSNonRetriableError } from '../../../base/index.js'
+import { pathOf } from './api.js'
+import { canonical, digestOf, nameIn } from './definitions.js'
+
+/** They describe the source's cluster, not the application. */
+const CLUSTER_PARAMETERS = ['cluster_name', 'cluster_tags', 'internal_cluster_id']
+const URI = /^amqps?:\/\/(?:([^:@/]*)(?::[^@/]*)?@)?([^/?]*)(?:\/([^?]*))?/i
+
+/**
+ * @typedef {Record<string, unknown>} Json
+ * @typedef {Object} Setting
+ * @property {string} kind
+ * @property {string} name
+ * @property {string} path
+ * @property {Json} body
+ * @property {'administrator' | 'policymaker'} tag that the user needs
+ * @property {(existing: Json) => string[]} differences the fields that differ
+ * @property {boolean} [mayVanish] it deletes itself
+ *
+ * @typedef {{ api?: import('./api.js').Api | undefined, absence?: string | undefined,
+ *   findings: import('./target.js').Findings }} Context
+ */
+
+/** @param {Json} body @returns {Setting['differences']} */
+const differencesFrom = (body) => (existing) =>
+  Object.keys(body).filter((key) => canonical(body[key]) !== canonical(existing[key]))
+
+/** @param {import('./definitions.js').Vhost} vhost @param {string} target its name there @returns {Setting} */
+export const vhostSetting = ({ metadata }, target) => ({
+  kind: 'virtual host',
+  name: target,
+  path: pathOf('vhosts', target),
+  body: { ...metadata, tags: metadata.tags.join(',') },
+  tag: 'administrator',
+  differences: () => [],
+})
+
+/** @param {{ name: string }} vhost @param {string} target @param {import('./definitions.js').Policy} policy @returns {Setting} */
+export function policySetting(vhost, target, { name, pattern, 'apply-to': appliesTo, priority, definition }) {
+  const body = { pattern, 'apply-to': appliesTo, priority, definition }
+  const path = pathOf('policies', target, name)
+  return {
+    kind: 'policy',
+    name: nameIn(vhost, name),
+    path,
+    body,
+    tag: 'policymaker',
+    differences: differencesFrom(body),
+  }
+}
+
+/** @param {import('./definitions.js').User} user @returns {Setting} */
+export function userSetting({ name, password_hash: hash, hashing_algorithm: algorithm, tags }) {
+  const differences = (/** @type {Json} */ existing) => [
+    ...(existing.password_hash === hash ? [] : ['password hash']),
+    ...(String([existing.tags].flat().sort()) === String([...tags].sort()) ? [] : ['tags']),
+  ]
+  const body = { password_hash: hash, hashing_algorithm: algorithm, tags: tags.join(',') }
+  return { kind: 'user', name, path: pathOf('users', name), body, tag: 'administrator', differences }
+}
+
+/** @param {{ name: string }} vhost @param {string} target @param {import('./definitions.js').Permission} permission @returns {Setting} */
+export function permissionSetting(vhost, target, { user, ...body }) {
+  const [name, path] = [nameIn(vhost, user), pathOf('permissions', target, user)]
+  return { kind: 'permission', name, path, body, tag: 'administrator', differences: differencesFrom(body) }
+}
+
+/** @param {import('./definitions.js').Globals} globals @returns {Setting[]} */
+export const globalSettings = ({ global_parameters: parameters }) =>
+  parameters
+    .filter(({ name }) => !CLUSTER_PARAMETERS.includes(name))
+    .map(({ name, value }) => ({
+      kind: 'global parameter',
+      name,
+      path: pathOf('global-parameters', name),
+      body: { name, value },
+      tag: 'policymaker',
+      differences: differencesFrom({ value }),
+    }))
+
+/**
+ * Every shovel of tabmq works within its server, so its URIs become ones without a host. Undefined if it uses a virtual
+ * host that does not move.
+ * @param {{ name: string }} vhost @param {import('./definitions.js').Parameter} shovel
+ * @param {Map<string, string>} targets the names of the virtual hosts on the target @param {Set<string>} users that move
+ * @returns {Setting | undefined}
+ */
+export function shovelSetting(vhost, { name, value: given }, targets, users) {
+  const value = { ...given }
+  for (const key of ['src-uri', 'dest-uri']) {
+    const [, user = '', host, path] = URI.exec(String([given[key]].flat()[0])) ?? []
+    const own = path === undefined ? '/' : decodeURIComponent(path)
+    const target = targets.get(own)
+    if (target === undefined) return undefined
+    const login = users.has(decodeURIComponent(user)) ? `${user}@` : ''
+    if (host || user || target !== own) value[key] = `amqp://${login}/${encodeURIComponent(target)}`
+  }
+  // RabbitMQ adds defaults, and may show a single URI as a list, or without its login.
+  const plain = (/** @type {unknown} */ one) => canonical([one].flat()).replace(/\/\/[^/"]*@/g, '//')
+  return {
+    kind: 'shovel',
+    name: nameIn(vhost, name),
+    path: pathOf('parameters', 'shovel', targets.get(vhost.name) ?? vhost.name, name),
+    body: { value },
+    tag: 'policymaker',
+    differences: (existing) =>
+      Object.keys(value).filter((key) => plain(value[key]) !== plain(Object(existing.value)[key])),
+    mayVanish: (given['src-delete-after'] ?? given['delete-after'] ?? 'never') !== 'never',
+  }
+}
+
+/** @param {import('./api.js').Api} api */
+export async function hasShovelPlugin(api) {
+  if ((await api.send('GET', 'shovels')).status !== 404) return true
+  /** @type {{ applications?: { name: string }[] }[] | undefined} */ const nodes = await api.list('nodes')
+  return nodes?.some((node) => node.applications?.some(({ name }) => name === 'rabbitmq_shovel') ?? true) ?? true
+}
+
+/** Why the user can't make such a setting. @param {Context} context @param {Setting['tag']} tag */
+export function obstacleTo({ api, absence }, tag) {
+  if (!api) return `needs the management API, but ${absence}`
+  return api.may(tag) ? undefined : `needs the tag '${tag}', which the user '${api.username}' lacks`
+}
+
+/** Settings that are made together. */
+export class Settings {
+  #context
+  /** @type {Setting[]} */ #pending = []
+
+  /** @param {Context} context */
+  constructor(context) {
+    this.#context = context
+  }
+
+  /** What `apply` adds to the progress. */
+  get digests() {
+    return this.#pending.map(({ path, body }) => digestOf(path, body))
+  }
+
+  /**
+   * Adds one to the plan. One that an earlier run has moved is left as it is, even if it was changed or deleted since.
+   * @param {Setting} setting @param {Set<string>} done @param {boolean} [isNew] its virtual host does not exist yet
+   */
+  async plan(setting, done, isNew = false) {
+    const { api, findings } = this.#context
+    const { kind, name, path, body, tag } = setting
+    const list = (/** @type {'create' | 'reuse' | 'none'} */ action) =>
+      void findings.items.push({ kind, name, action, counts: {} })
+    if (done.has(digestOf(path, body))) return list('none')
+    const text = obstacleTo(this.#context, tag)
+    if (text) return void findings.leftOut.push({ kind, name, text, losesMessages: false })
+    /** @type {Json | undefined} */ const existing = isNew ? undefined : await api?.get(path)
+    const differences = existing ? setting.differences(existing) : []
+    if (differences.length > 0) {
+      const text = `exists on the target, and differs in: ${differences.join(', ')}. Delete it on one side, or make them equal`
+      return void findings.conflicts.push({ kind, name, text })
+    }
+    this.#pending.push(setting)
+    list(existing ? 'reuse' : 'create')
+  }
+
+  async apply() {
+    const { api } = this.#context
+    // A PUT would replace what somebody has made since the plan.
+    for (const { path, body } of this.#pending) if (!(await api?.get(path))) await api?.call('PUT', path, body)
+  }
+
+  async verify() {
+    for (const { kind, name, path, differences, mayVanish } of this.#pending) {
+      /** @type {Json | undefined} */ const existing = await this.#context.api?.get(path)
+      const fields = existing ? differences(existing) : []
+      if (existing ? fields.length === 0 : mayVanish) continue
+      const how = existing ? `differs on the target in: ${fields.join(', ')}` : 'is missing on the target'
+      throw new KafkaJSNonRetriableError(`The ${kind} '${name}' ${how}`)
+    }
+  }
+}

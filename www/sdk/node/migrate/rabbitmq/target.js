@@ -1,0 +1,99 @@
+// The RabbitMQ broker as a whole: its connections, its management API, and what it accepts.
+import { KafkaJSNonRetriableError } from '../../../base/index.js'
+import { shown } from './address.js'
+import { findApi } from './api.js'
+import { Connection } from './connection.js'
+import { bodyLimitBelow, hasExchangeType, mayImpersonate } from './probes.js'
+import { HEADER_FRAME_BYTES } from './publisher.js'
+
+const STANDARD_TYPES = ['direct', 'fanout', 'topic', 'headers']
+
+/** @typedef {Pick<import('../../../migrate/step.js').Step, 'items' | 'conflicts' | 'missingPermissions' | 'leftOut' | 'warnings'>} Findings */
+
+export class Target {
+  /** @type {import('./api.js').Api | undefined} */ api
+  /** Why there is no API. @type {string | undefined} */ absence
+  /** Those that the API lists. @type {Map<string, { default_queue_type?: string }>} */ vhosts = new Map()
+  /** The only `user_id` that the broker accepts, if it checks them. @type {string | undefined} */ onlyUser
+  /** The largest body that is known to be accepted. */ #acceptedBytes = 0
+  #bodyBytesMax = Infinity
+  /** @type {Map<string, Connection>} */ #connections = new Map()
+  /** The virtual host for probes. @type {string} */ #home
+  /** @type {Connection} */ #homeConnection
+  /** @type {Map<string, boolean>} */ #types = new Map(STANDARD_TYPES.map((type) => [type, true]))
+  #watchers
+
+  /** @param {import('./address.js').Address} address @param {Findings} findings @param {import('./connection.js').Watchers} watchers */
+  constructor(address, findings, watchers) {
+    this.address = address
+    this.findings = findings
+    this.signal = watchers.signal
+    this.#watchers = watchers
+  }
+
+  /** @param {string | false | undefined} managementUrl */
+  async open(managementUrl) {
+    const { address } = this
+    const own = await this.connect(address.vhost)
+    // An administrator may name a virtual host that is still to be made.
+    const home = own ?? (await this.connect('/'))
+    if (home) Object.assign(this, await findApi(address, managementUrl, home.clusterName, this.signal))
+    if (!home || (!own && !this.api?.may('administrator'))) {
+      const who = `the user '${address.username}' has no access to it`
+      throw new KafkaJSNonRetriableError(
+        `RabbitMQ at ${shown(address)} has no virtual host '${address.vhost}', or ${who}`,
+      )
+    }
+    this.#home = own ? address.vhost : '/'
+    this.#homeConnection = home
+    /** @type {{ name: string, default_queue_type?: string }[] | undefined} */ const vhosts =
+      await this.api?.list('vhosts')
+    this.vhosts = new Map(vhosts?.map((vhost) => [vhost.name, vhost]))
+    this.onlyUser = (await mayImpersonate(home)) ? undefined : address.username
+  }
+
+  /** Undefined if the virtual host is missing, or the user has no access to it. @param {string} vhost */
+  async connect(vhost) {
+    const connection = this.#connections.get(vhost) ?? (await Connection.open(this.address, vhost, this.#watchers))
+    if (connection) this.#connections.set(vhost, connection)
+    return connection
+  }
+
+  /** @param {import('./definitions.js').Exchange} exchange */
+  async hasTypeOf(exchange) {
+    const name = String([exchange.type, exchange.args.plain['x-delayed-type'] ?? []].flat())
+    if (!this.#types.has(name)) {
+      const connection = await Connection.open(this.address, this.#home, this.#watchers)
+      if (connection)
+        this.#types.set(name, await hasExchangeType(connection, exchange).finally(() => connection.close()))
+    }
+    return this.#types.get(name) ?? true
+  }
+
+  /** Finds out whether bodies of this size are accepted. False if `takes` has changed by that. @param {number} bytes */
+  async tryBodySize(bytes) {
+    if (bytes <= this.#acceptedBytes) return true
+    const limit = await bodyLimitBelow(this.#homeConnection, bytes)
+    this.#acceptedBytes = limit ?? bytes
+    this.#bodyBytesMax = limit ?? this.#bodyBytesMax
+    return limit === undefined
+  }
+
+  /** @param {import('./backlog.js').Message} message */
+  takes({ body, properties }) {
+    return body.length <= this.#bodyBytesMax && properties.length <= this.#propertiesBytesMax
+  }
+
+  get sizeLimits() {
+    const body = this.#bodyBytesMax < Infinity ? `${this.#bodyBytesMax} bytes for a body (max_message_size), and ` : ''
+    return `${body}${this.#propertiesBytesMax} bytes for the properties`
+  }
+
+  get #propertiesBytesMax() {
+    return this.#homeConnection.frameBytesMax - HEADER_FRAME_BYTES
+  }
+
+  async close() {
+    await Promise.all([...this.#connections.values()].map((connection) => connection.close()))
+  }
+}

@@ -1,0 +1,301 @@
+// Moves one virtual host. The order matters:
+//
+// 1. The exchanges, without bindings.
+// 2. The queues whose messages don't expire. Each has its bindings only while it is filled, so its messages can pass
+//    through their own exchange without reaching another queue.
+// 3. The bindings and the policies.
+// 4. The messages that expire or are delayed, which need those to be routed on.
+import { KafkaJSNonRetriableError } from '../../../base/index.js'
+import { pathOf } from './api.js'
+import { countOf } from './contents.js'
+import { isBuiltIn, nameIn } from './definitions.js'
+import { EXCHANGE, NOWHERE, RECEIPTS, RECORDS } from './names.js'
+import { limitsOf, policyOf, shieldFrom, withoutRefusedKeys } from './policies.js'
+import { Progress } from './progress.js'
+import { DelayedMove, QueueMove, unbind } from './queue.js'
+import { Settings, obstacleTo, policySetting } from './settings.js'
+import { Topology } from './topology.js'
+
+/** In the progress from step 4 on. */
+const MAKES_DEAD_LETTERS = 'dead letters'
+const JMS_SCHEDULER = 'ActiveMQ.Scheduler'
+const CLASSIC_ONLY = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator']
+
+/** @typedef {import('./definitions.js').Policy} Policy */
+
+export class VhostMove {
+  /** @type {Set<string>} */ done = new Set()
+  #context
+  #name
+  #policies
+  #shield
+  /** @type {Progress | undefined} */ #progress
+  /** @type {(QueueMove | DelayedMove)[]} */ #moves = []
+  /** The queues with `x-expires`. @type {Set<string>} */ #expiring = new Set()
+  /** Of an interrupted run. @type {NonNullable<import('./progress.js').QueueState['bound']>} */ #leftBound = []
+
+  /**
+   * @param {Omit<import('./queue.js').Context, 'topology'>} context @param {string} name on the target
+   * @param {import('./connection.js').Connection | undefined} connection undefined if it is still to be made
+   */
+  constructor(context, name, connection) {
+    const { target, vhost } = context
+    this.#context = { ...context, topology: new Topology(target, vhost, name, connection) }
+    this.#name = name
+    this.#policies = new Settings(target)
+    this.#shield = new Settings(target)
+    this.#progress = connection && new Progress(connection, target.signal)
+  }
+
+  get count() {
+    return this.#moves.reduce((sum, { count }) => sum + count, 0)
+  }
+
+  get hasWork() {
+    const isOpen = this.#moves.some(({ state }) => !state.isFinished) || this.#leftBound.length > 0
+    return isOpen || this.count + this.#context.topology.digests.length + this.#policies.digests.length > 0
+  }
+
+  async plan() {
+    const { target, topology, vhost } = this.#context
+    if (!(await this.#readProgress())) return
+    const stored = this.#progress?.queues ?? new Map()
+    this.#leftBound = [...stored.values()].flatMap(({ bound }) => bound ?? [])
+    const { exchanges, queues, bindings } = await this.#representable()
+    await topology.planExchanges(exchanges, this.done)
+    const { moved, theirs, operator } = await this.#planPolicies()
+    /** @type {Awaited<ReturnType<Topology['planQueue']>>[]} */ const found = []
+    for (const queue of queues) found.push(await topology.planQueue(queue, this.done))
+    await topology.planBindings(bindings, this.done, this.#leftBound)
+    for (const [at, queue] of queues.entries()) {
+      const [own, other] = [moved.get(queue.policy ?? ''), policyOf(theirs, queue)]
+      const isOutranked = other && !(own && own.priority > other.priority)
+      if (isOutranked && !found[at].isDone)
+        target.findings.warnings.push(
+          `The target's policy '${other.name}' applies to the queue '${nameIn(vhost, queue.name)}'.`,
+        )
+      const limits = limitsOf(queue, [isOutranked ? other : own, policyOf(operator, queue)])
+      if (limits.expires < Infinity) this.#expiring.add(queue.name)
+      const move = new QueueMove(this.#context, queue, limits)
+      const { expiring } = await move.plan(stored.get(move.key), found[at], this.done.has(MAKES_DEAD_LETTERS))
+      this.#moves.push(move)
+      const lost = own ? undefined : vhost.policies.find(({ name }) => name === queue.policy)
+      if (
+        expiring > 0 &&
+        lost &&
+        'dead-letter-exchange' in lost.definition &&
+        !theirs.some(({ name }) => name === lost.name)
+      )
+        this.#leaveOut(
+          'queue',
+          queue.name,
+          `drops its ${expiring} expiring messages, because the policy '${lost.name}' with its dead-letter exchange does not move`,
+          true,
+        )
+    }
+    for (const exchange of exchanges.filter(({ id }) => id)) {
+      const move = new DelayedMove(this.#context, exchange)
+      await move.plan(stored.get(move.key))
+      this.#moves.push(move)
+    }
+    this.#warnOfDefaultType(queues.filter((_, at) => !found[at].counts && !found[at].isDone))
+  }
+
+  /** Takes the lock, and undoes what an interrupted run has left. */
+  async begin() {
+    const { target, topology } = this.#context
+    const connection = (topology.connection ??= await target.connect(this.#name))
+    if (!connection)
+      throw new KafkaJSNonRetriableError(
+        `The user '${target.address.username}' has no access to the new virtual host '${this.#name}'`,
+      )
+    connection.isPatient = true
+    await this.#shield.apply()
+    const progress = (this.#progress ??= new Progress(connection, target.signal))
+    await progress.begin()
+    await unbind(connection, this.#leftBound)
+    for (const move of this.#moves) progress.queues.set(move.key, move.state)
+    for (const [key, state] of progress.queues)
+      progress.queues.set(key, { ...state, bound: undefined, sending: undefined })
+    await progress.saveAll()
+    await connection.ask((channel) => channel.assertExchange(EXCHANGE, 'fanout'))
+  }
+
+  /** @param {(name: string, count: number) => void} onCopied */
+  async copy(onCopied) {
+    const session = this.#session
+    const copyAll = async (/** @type {boolean} */ isLate) => {
+      for (const move of this.#moves)
+        if (move.count > 0 && move.isLate === isLate) await move.run(session, (count) => onCopied(move.name, count))
+    }
+    await this.#context.topology.declareExchanges()
+    await copyAll(false)
+    await this.#policies.apply()
+    await this.#context.topology.bind()
+    if (this.#moves.some(({ isLate, count }) => isLate && count > 0)) await this.remember([MAKES_DEAD_LETTERS])
+    await copyAll(true)
+  }
+
+  async verifyMessages() {
+    for (const move of this.#moves) await move.verify(this.#session)
+  }
+
+  async verifyDefinitions() {
+    await this.#context.topology.verify((queue) => this.#expiring.has(queue))
+    await this.#policies.verify()
+  }
+
+  /** From now on, applications may use what has moved. @param {string[]} digests of other definitions that have moved */
+  async finish(digests) {
+    const { progress } = this.#session
+    for (const { key, state } of this.#moves) progress.queues.set(key, { ...state, bound: undefined, isFinished: true })
+    progress.done.delete(MAKES_DEAD_LETTERS)
+    await this.remember([...digests, ...this.#context.topology.digests, ...this.#policies.digests])
+    await progress.end()
+  }
+
+  /** @param {string[]} digests */
+  async remember(digests) {
+    const { progress } = this.#session
+    for (const digest of digests) progress.done.add(digest)
+    await progress.saveAll()
+  }
+
+  get #session() {
+    return /** @type {import('./queue.js').Session} */ ({
+      connection: this.#context.topology.connection,
+      progress: this.#progress,
+    })
+  }
+
+  /** False if the rest can't be planned. */
+  async #readProgress() {
+    const { target, topology } = this.#context
+    for (const operation of /** @type {const} */ (['configure', 'write', 'read'])) {
+      await topology.need(operation, 'Exchange', EXCHANGE)
+      if (operation !== 'write') for (const name of [RECORDS, RECEIPTS]) await topology.need(operation, 'Queue', name)
+    }
+    await topology.need('write', 'Queue', NOWHERE)
+    await topology.need('write', 'Exchange', '')
+    if (!this.#progress || !(await topology.may('read', RECORDS))) return true
+    const text = await this.#progress.read()
+    if (text) target.findings.conflicts.push({ kind: 'virtual host', name: this.#name, text })
+    this.done = this.#progress.done
+    return !text
+  }
+
+  /** Lists what RabbitMQ can't have, and returns the rest. */
+  async #representable() {
+    const { target, vhost, backlog } = this.#context
+    /** @param {string} kind @param {{ name: string, id?: number | null }} holder @param {string} text */
+    const leaveOut = async (kind, { name, id }, text) => {
+      const count = id ? await countOf(id, backlog) : 0
+      this.#leaveOut(kind, name, count > 0 ? `${text}. Its ${count} messages stay behind` : text, count > 0)
+    }
+    // The source may have been the target of a migration.
+    const isOwn = (/** @type {string} */ name) => [EXCHANGE, RECORDS, RECEIPTS].includes(name)
+    const exchanges = []
+    for (const exchange of vhost.exchanges.filter(({ name }) => !isOwn(name))) {
+      if (exchange.name === JMS_SCHEDULER) await leaveOut('exchange', exchange, 'RabbitMQ has no JMS scheduler')
+      else if (isBuiltIn(exchange.name) || (await target.hasTypeOf(exchange))) exchanges.push(exchange)
+      else
+        await leaveOut(
+          'exchange',
+          exchange,
+          `the target lacks the plugin for the type '${exchange.type}', so its bindings don't move either`,
+        )
+    }
+    const queues = []
+    for (const queue of vhost.queues.filter(({ name }) => !isOwn(name))) {
+      if (queue.is_of_shovel) await leaveOut('queue', queue, 'belongs to a shovel, which makes a new one on the target')
+      else if (queue.name.startsWith('amq.'))
+        await leaveOut('queue', queue, 'the server has named it, and no client may declare that name')
+      else queues.push(this.#withoutExtensions(queue))
+    }
+    const [exchangeNames, queueNames] = [exchanges, queues].map((all) => new Set(all.map(({ name }) => name)))
+    const bindings = vhost.bindings.filter(
+      ({ source, destination, isToQueue }) =>
+        exchangeNames.has(source) && (isToQueue ? queueNames : exchangeNames).has(destination),
+    )
+    return { exchanges, queues, bindings }
+  }
+
+  /** @param {import('./definitions.js').Queue} queue */
+  #withoutExtensions(queue) {
+    const { 'x-kafka-topic': topic, ...plain } = queue.args.plain
+    const { 'x-kafka-topic': _, ...typed } = queue.args.typed
+    if (topic)
+      this.#leaveOut(
+        'queue',
+        queue.name,
+        `gets the unread records of the topic '${topic}', but none that are produced later`,
+      )
+    if ('x-jms-subscription' in plain)
+      this.#leaveOut(
+        'queue',
+        queue.name,
+        "is a durable JMS subscription. It moves as a queue that is bound to amq.topic, which RabbitMQ's JMS client does not find by the subscription's name",
+      )
+    if (plain['x-jms-selector'] || 'x-jms-no-local' in plain)
+      this.#leaveOut(
+        'queue',
+        queue.name,
+        'RabbitMQ ignores its JMS selector and no-local flag, so it gets all messages of its bindings',
+      )
+    return { ...queue, args: { typed, plain } }
+  }
+
+  async #planPolicies() {
+    const { target, topology, vhost } = this.#context
+    const isNew = !topology.connection
+    /** @returns {Promise<Policy[]>} */
+    const list = async (/** @type {string} */ kind) =>
+      (isNew ? undefined : await target.api?.list(pathOf(kind, this.#name))) ?? []
+    const [existing, operator] = [await list('policies'), await list('operator-policies')]
+    const canMove = !obstacleTo(target, 'policymaker')
+    /** @type {Map<string, Policy>} */ const moved = new Map()
+    for (const given of vhost.policies.filter(({ name }) => name !== EXCHANGE)) {
+      const { policy, refused } = withoutRefusedKeys(given)
+      if (refused.length > 0)
+        this.#leaveOut(
+          'policy',
+          given.name,
+          `its keys ${refused.join(', ')} have no effect in tabmq, and RabbitMQ may refuse them`,
+        )
+      if (policy) await this.#policies.plan(policySetting(vhost, this.#name, policy), this.done, isNew)
+      if (policy && canMove) moved.set(policy.name, policy)
+    }
+    const shield =
+      canMove && !existing.some(({ name }) => name === EXCHANGE) && shieldFrom([...existing, ...moved.values()])
+    if (shield) await this.#shield.plan(policySetting(vhost, this.#name, shield), new Set(), isNew)
+    return { moved, theirs: existing.filter(({ name }) => !moved.has(name)), operator }
+  }
+
+  /** @param {import('./definitions.js').Queue[]} queues that are new */
+  #warnOfDefaultType(queues) {
+    const { target, topology, vhost } = this.#context
+    const listed = target.vhosts.get(this.#name)?.default_queue_type
+    const [own, theirs] = [vhost.metadata.default_queue_type, listed === 'undefined' ? 'classic' : listed]
+    if (!topology.connection || queues.length === 0 || own === (theirs ?? 'classic')) return
+    const warn = (/** @type {string} */ text) => target.findings.warnings.push(text)
+    const untyped = queues.filter(({ args, auto_delete: autoDelete }) => !autoDelete && !('x-queue-type' in args.plain))
+    const kept = untyped.filter(({ args }) => theirs === 'stream' || CLASSIC_ONLY.some((name) => name in args.plain))
+    const start = `The default queue type of the virtual host '${this.#name}' is ${theirs ?? 'unknown'} on the target`
+    if (own !== 'classic')
+      warn(`${start}, and ${own} on the source. Declarations without x-queue-type fail unless they are equal.`)
+    else if (untyped.length > kept.length)
+      warn(
+        `${start}. Queues that were declared without x-queue-type get that type, so that the same declarations keep working.`,
+      )
+    for (const { name } of kept)
+      warn(
+        `The queue '${nameIn(vhost, name)}' stays classic. The application must declare it with x-queue-type: classic.`,
+      )
+  }
+
+  /** @param {string} kind @param {string} name @param {string} text */
+  #leaveOut(kind, name, text, losesMessages = false) {
+    const { target, vhost } = this.#context
+    target.findings.leftOut.push({ kind, name: nameIn(vhost, name), text, losesMessages })
+  }
+}
