@@ -101,7 +101,11 @@ impl BrokerHost {
         report_panics(post.clone());
         let broker_config = BrokerConfig::from_js(&config)?;
         let opened = Store::of_config(&config, reserve).await;
-        let (store, opened) = opened.map_err(|reason| crate::client::coded_error(&reason))?;
+        let (store, mut opened) = opened.map_err(|reason| crate::client::coded_error(&reason))?;
+        // Without this mark, the controller compares the logs of all replicas before it elects a leader.
+        if crate::args::field(&config, "prefersLongestLog").unwrap_or(false) {
+            opened.meta.remove("clean-shutdown");
+        }
         let mut broker = Broker::new(broker_config, opened, clock::seed(), clock::now());
         broker.watch_senders();
         broker.set_fault_rules(faults::RULES);

@@ -20,6 +20,8 @@ beforeMessage((data) => {
   files?.close()
   const Files = config.folder?.base ? OverlayFiles : BrokerFiles
   config.files = files = config.folder && new Files(config.folder, openFilesMax(config.brokers))
+  // For a migration, a broker that was stopped must not become leader: it may lack records with acks=1.
+  config.prefersLongestLog = Files === OverlayFiles
   const machineBytes = Math.min(totalmem(), process.constrainedMemory?.() || Infinity)
   config.memoryBytes ??= Math.min(MEMORY_BYTES_MAX, (MEMORY_SHARE * machineBytes) / config.brokers)
 })
