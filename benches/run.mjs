@@ -27,6 +27,11 @@ const BENCHMARKS = {
   kafka: { what: 'kafkajs with tabmq and with Apache Kafka (needs Java and Maven)', seconds: 190, prepares: true },
   folder: { what: 'a data folder beside Apache Kafka (needs Java and Maven)', seconds: 70, prepares: true },
   salvage: { what: 'the memory of `tabmq salvage` for 1 GB', seconds: 90, printsOnly: true },
+  migrate: {
+    what: '`tabmq migrate` of 1 GB to Apache Kafka, beside kafkajs (needs Java and Maven)',
+    seconds: 300,
+    prepares: true,
+  },
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
   activemq: { what: 'STOMP and JMS with tabmq and with ActiveMQ (needs Java and Maven)', seconds: 150, prepares: true },
   traffic: { what: 'the cost of recording and showing traffic; scrolling a long queue', seconds: 140 },

@@ -52,8 +52,8 @@ export async function freePorts(count) {
   return ports
 }
 
-/** Each broker is a controller, too. Returns the address of the first. @param {number} brokers */
-export async function startApacheKafka(brokers) {
+/** Each broker is a controller, too. Returns the address of the first. @param {number} brokers @param {string[]} [more] configs */
+export async function startApacheKafka(brokers, more = []) {
   const { connectKafka } = await nodePackage()
   const addresses = (await freePorts(2 * brokers)).map((port) => `127.0.0.1:${port}`)
   const controllers = addresses.splice(brokers)
@@ -63,6 +63,7 @@ export async function startApacheKafka(brokers) {
       `controller.quorum.voters=${controllers.map((controller, at) => `${at + 1}@${controller}`)}`,
       `listeners=CLIENTS://${address},CONTROLLER://${controllers[at]}`,
       `advertised.listeners=CLIENTS://${address}`,
+      ...more,
     ]
     const args = ['Broker.java', address.split(':')[1], await scratchFolder(), ...configs]
     // Instead of the script's flags for tools that run only briefly.

@@ -1,0 +1,127 @@
+// `tabmq migrate` to Apache Kafka, beside kafkajs writing the same records to the same broker: speed and peak memory.
+import { execFile } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { appendFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { Kafka, logLevel } from 'kafkajs'
+import { column, median, ratio, spread, timed, until, whole } from '../harness/figures.js'
+import { job, nodePackage, progress, report, rounds, scratchFolder, sized } from '../harness/job.mjs'
+import { fromRoot } from '../harness/tools.mjs'
+import { startApacheKafka, stopAll } from '../kafka/servers.mjs'
+
+export { prepare } from '../folder/bench.mjs'
+
+const [SMALL_MB, LARGE_MB] = [sized(250, 2), sized(1000, 4)]
+const [PARTITIONS, SEND_RECORDS, RECORD_BYTES] = [4, 400, 1000]
+const [MIGRATED, WRITTEN] = ['events', 'plain']
+const MESSAGES = Array.from({ length: SEND_RECORDS }, (_, at) => ({
+  partition: at % PARTITIONS,
+  value: randomBytes(RECORD_BYTES),
+}))
+
+/** @typedef {{ address: string, kafka: Kafka }} Target */
+
+const sendsOf = (/** @type {number} */ megabytes) => (megabytes * 1e6) / (SEND_RECORDS * RECORD_BYTES)
+
+export async function measure() {
+  // Deleted topics must leave the disk before the next round.
+  const address = await startApacheKafka(1, ['log.segment.delete.delay.ms=0'])
+  const retry = { initialRetryTime: 50, maxRetryTime: 300, retries: 100 }
+  const target = { address, kafka: new Kafka({ brokers: [address], logLevel: logLevel.NOTHING, retry }) }
+  progress('warming up')
+  await writeWithKafkajs(target, LARGE_MB)
+  const [folders, snapshots] = [/** @type {string[][]} */ ([]), /** @type {string[][]} */ ([])]
+  for (const megabytes of [SMALL_MB, LARGE_MB]) {
+    const dataDir = await filled(1, megabytes)
+    folders.push(await row('data folder', dataDir, megabytes, target, 3))
+    const snapshot = await snapshotOf(dataDir)
+    rmSync(dataDir, { recursive: true })
+    snapshots.push(await row('snapshot', snapshot, megabytes, target, 1))
+    rmSync(snapshot)
+  }
+  folders.push(await row('data folder of three brokers', await filled(3, LARGE_MB), LARGE_MB, target, 1))
+  await stopAll()
+  const header = ['source', 'records, MB', 'kafkajs, MB/s', '`migrate`, MB/s', 'of kafkajs', 'peak memory, MB']
+  await report('migrate', header, [...folders, ...snapshots])
+}
+
+/** @param {string} name @param {string} source @param {number} megabytes @param {Target} target @param {number} count of rounds */
+async function row(name, source, megabytes, target, count) {
+  const results = []
+  for (const round of rounds(count)) {
+    progress(`${name}, ${megabytes} MB, round ${round}`)
+    const plain = await writeWithKafkajs(target, megabytes)
+    const { rate, memory } = await migrate(source, megabytes, target)
+    results.push({ plain, rate, share: rate / plain, memory })
+  }
+  const rates = [column(results, 'plain'), column(results, 'rate')].map((values) => whole(median(values)))
+  const memory = whole(Math.max(...column(results, 'memory')))
+  return [name, whole(megabytes), ...rates, spread(column(results, 'share'), ratio), memory]
+}
+
+/** A closed data folder in which each broker has all records. @param {number} brokers @param {number} megabytes */
+async function filled(brokers, megabytes) {
+  progress(`filling a folder with ${megabytes} MB`)
+  const dataDir = await scratchFolder()
+  const topics = [`${MIGRATED}:${PARTITIONS}:${brokers}`]
+  const cluster = await (await nodePackage()).createCluster({ dataDir, brokers, topics })
+  const producer = cluster.kafka().producer()
+  for (let sent = 0; sent < sendsOf(megabytes); sent++) await producer.send({ topic: MIGRATED, messages: MESSAGES })
+  await cluster.close()
+  return dataDir
+}
+
+/** With `salvage`, which does not hold the file in memory. @param {string} dataDir */
+async function snapshotOf(dataDir) {
+  const file = join(await scratchFolder(), 'snapshot.zip')
+  await (await nodePackage()).salvage({ dataDir, write: (bytes) => appendFileSync(file, bytes) })
+  return file
+}
+
+/** In MB/s. Each send waits for the ack of the one before. @param {Target} target @param {number} megabytes */
+async function writeWithKafkajs(target, megabytes) {
+  const [admin, producer] = [target.kafka.admin(), target.kafka.producer()]
+  await Promise.all([admin.connect(), producer.connect()])
+  await admin.createTopics({ topics: [{ topic: WRITTEN, numPartitions: PARTITIONS }], waitForLeaders: false })
+  const send = () => producer.send({ topic: WRITTEN, acks: -1, messages: MESSAGES })
+  // The first send waits for the leaders.
+  await send()
+  const ms = await timed(async () => {
+    for (let sent = 0; sent < sendsOf(megabytes); sent++) await send()
+  })
+  await Promise.all([admin.disconnect(), producer.disconnect()])
+  await deleteTopic(target, WRITTEN)
+  return (1000 * megabytes) / ms
+}
+
+/** The whole command, from its start to its exit. @param {string} source @param {number} megabytes @param {Target} target */
+async function migrate(source, megabytes, target) {
+  const command = [join(job.dist, 'sdk/cli.js'), 'migrate', source, '--to', target.address]
+  const args = ['--require', fromRoot('benches/migrate/print-peak.cjs'), ...command]
+  const env = { ...process.env, TMPDIR: await scratchFolder() }
+  const begun = performance.now()
+  const { stdout } = await promisify(execFile)(process.execPath, args, { env })
+  const ms = performance.now() - begun
+  const records = await recordsIn(target, MIGRATED)
+  if (records !== sendsOf(megabytes) * SEND_RECORDS) throw new Error(`Kafka has ${records} records.\n${stdout}`)
+  await deleteTopic(target, MIGRATED)
+  return { rate: (1000 * megabytes) / ms, memory: (1024 * Number(/^peak (\d+)/m.exec(stdout)?.[1])) / 1e6 }
+}
+
+/** @param {Target} target @param {string} topic */
+async function recordsIn({ kafka }, topic) {
+  const admin = kafka.admin()
+  await admin.connect()
+  const offsets = await admin.fetchTopicOffsets(topic).finally(() => admin.disconnect())
+  return offsets.reduce((sum, { high }) => sum + Number(high), 0)
+}
+
+/** @param {Target} target @param {string} topic */
+async function deleteTopic({ kafka }, topic) {
+  const admin = kafka.admin()
+  await admin.connect()
+  await admin.deleteTopics({ topics: [topic] })
+  await until(async () => !(await admin.listTopics()).includes(topic))
+  await admin.disconnect()
+}
