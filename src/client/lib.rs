@@ -36,7 +36,9 @@ pub use admin::{
 pub use assignor::{Assignor, Strategy};
 pub use broker_watch::BrokerWatch;
 pub use consumer::{Consumer, ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply, GroupProtocol};
-pub use copier::{BatchCall, BatchClient, BatchReply, Copier, CopierCall, CopierReply, ReadBatches, Writes};
+pub use copier::{
+    BatchCall, BatchClient, BatchReply, Bound, Copier, CopierCall, CopierReply, ReadBatches, Writes,
+};
 pub use error::{ClientError, FailureKind, Resource};
 pub use fetcher::{EARLIEST, FetchedBatch, LATEST};
 pub use net::{ConnId, NetError, NetOutput, PartitionMeta};

@@ -8,7 +8,7 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::types::{Offset, TopicName};
-use tabmq_client::{BatchCall, BatchClient, BatchReply, CopierCall, CopierReply, Writes};
+use tabmq_client::{BatchCall, BatchClient, BatchReply, Bound, CopierCall, CopierReply, Writes};
 use tabmq_files::{log_end, without};
 
 use super::args::FromJs;
@@ -65,6 +65,23 @@ impl CopierHost {
             set(&object, "highWatermark", &(read.high_watermark.0 as f64).into());
             object.into()
         })
+    }
+
+    /// Resolves with a partition's offset `logStart`, `lastStable` or `highWatermark`.
+    #[wasm_bindgen(js_name = listOffset)]
+    pub fn list_offset(&self, topic: &str, partition: i32, at: &str) -> Promise {
+        let bound = match at {
+            "logStart" => Bound::LogStart,
+            "lastStable" => Bound::LastStable,
+            _ => Bound::HighWatermark,
+        };
+        self.engine.promise(
+            BatchCall::ListOffset { topic: TopicName::from(topic), partition, bound },
+            |reply| {
+                let BatchReply::Offset(offset) = reply else { return JsValue::NULL };
+                (offset.0 as f64).into()
+            },
+        )
     }
 
     /// Appends the batches of a .log file with acks=all, without those that begin at the offsets `left_out`. Resolves with true

@@ -38,7 +38,7 @@ use super::super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError, Outbox,
     not_before, wire_topic,
 };
-use super::calls::{BatchCall, BatchReply, CopierCall, CopierReply, ReadBatches};
+use super::calls::{BatchCall, BatchReply, Bound, CopierCall, CopierReply, ReadBatches};
 use super::identity::Identity;
 use super::polls::{FETCH_VERSION_MAX, Polls};
 
@@ -49,7 +49,10 @@ const FETCH_WAIT: Duration = Duration::from_millis(100);
 const MOMENT: Duration = Duration::from_millis(5);
 /// A broker remembers a producer's last five batches and recognizes duplicates of them.
 const IN_FLIGHT_MAX: usize = 5;
+/// A broker may learn of a new topic late. A topic that is unknown for longer has been deleted.
+const UNKNOWN_TOPIC_WAIT: Duration = Duration::from_secs(10);
 const EARLIEST: i64 = -2;
+const LATEST: i64 = -1;
 const DONE: BatchReply = BatchReply::Basic(CopierReply::Done);
 
 /// See the file's head.
@@ -74,6 +77,10 @@ struct Task {
     work: Work,
     deadline: Instant,
     retry_at: Instant,
+    /// True if it goes on before `retry_at`, as soon as the metadata names a leader.
+    lacks_leader: bool,
+    /// False for the calls of export and import, whose callers choose the time limit.
+    expects_topic: bool,
     backoff: Backoff,
     last_error: Option<ClientError>,
 }
@@ -81,6 +88,10 @@ struct Task {
 #[derive(Debug)]
 enum Work {
     Read(Read),
+    ListOffset {
+        bound: Bound,
+        asked: Option<Tag>,
+    },
     Append(Append),
     /// These wait for `Identity`.
     Init,
@@ -147,6 +158,7 @@ impl Client for BatchClient {
                         FailureKind::Timeout,
                         coded!("unanswered", "The brokers did not answer in time."),
                     )
+                    .after(self.net.last_error())
                 };
                 let error = task.last_error.take().unwrap_or_else(late);
                 self.out.reply(id, Err(task.locate(error)));
@@ -196,6 +208,7 @@ impl BatchClient {
             );
         }
         let mut allowed = self.patience;
+        let expects_topic = !matches!(call, BatchCall::Basic(_)) || self.identity.numbers_by_offset;
         let (topic, partition, work) = match call {
             BatchCall::Basic(CopierCall::Read { topic, partition, from, bytes_max, patience }) => {
                 let bytes_max = bytes_max.map_or(FETCH_BYTES, |bytes| bytes.clamp(1, FETCH_BYTES));
@@ -207,6 +220,9 @@ impl BatchClient {
                 let (from, committed) = (Some(offsets.start), Some(offsets));
                 let read = Read { from, is_exact: false, committed, bytes_max: FETCH_BYTES, asked: None };
                 (topic, partition, Work::Read(read))
+            }
+            BatchCall::ListOffset { topic, partition, bound } => {
+                (topic, partition, Work::ListOffset { bound, asked: None })
             }
             BatchCall::Basic(CopierCall::Append { topic, partition, batches }) => {
                 let append = Append {
@@ -237,11 +253,22 @@ impl BatchClient {
             BatchCall::Basic(CopierCall::Close) => return self.close(id),
         };
         if !matches!(work, Work::Init) {
+            self.net.forget_refusal(&topic);
             self.net.want_topic(now, &topic);
         }
         let deadline = now + allowed;
         let backoff = Backoff::default();
-        let task = Task { topic, partition, work, deadline, retry_at: now, backoff, last_error: None };
+        let task = Task {
+            topic,
+            partition,
+            work,
+            deadline,
+            retry_at: now,
+            lacks_leader: false,
+            expects_topic,
+            backoff,
+            last_error: None,
+        };
         self.tasks.insert(id, task);
     }
 
@@ -266,7 +293,9 @@ impl BatchClient {
             earliest(self.net.next_deadline(), self.polls.next_deadline()),
             |next, task| {
                 let retry = match &task.work {
-                    Work::Read(read) => read.asked.is_none().then_some(task.retry_at),
+                    Work::Read(Read { asked, .. }) | Work::ListOffset { asked, .. } => {
+                        asked.is_none().then_some(task.retry_at)
+                    }
                     Work::Append(append) if self.identity.producer().is_some() => {
                         append.sent.iter().all(|sent| sent.tag.is_none()).then_some(task.retry_at)
                     }
@@ -283,8 +312,11 @@ impl BatchClient {
             self.identity.writes_to(&task.topic, task.partition);
         }
         match &task.work {
-            Work::Read(_) => {}
-            Work::Append(append) if append.sent.is_empty() && append.taken == append.batches.len() => {
+            Work::Read(_) | Work::ListOffset { .. } => {}
+            Work::Append(append)
+                if (append.sent.is_empty() && append.taken == append.batches.len())
+                    || (self.identity.numbers_by_offset && !append.offsets_kept) =>
+            {
                 return Some(BatchReply::Basic(CopierReply::Appended { offsets_kept: append.offsets_kept }));
             }
             _ if self.identity.producer().is_none() => {
@@ -295,26 +327,33 @@ impl BatchClient {
             Work::Init => return self.identity.producer().map(|(id, epoch)| BatchReply::Producer(id, epoch)),
             Work::End => return Some(DONE),
         }
-        if task.retry_at > now {
+        let leader = self.net.leader(&task.topic, task.partition);
+        if task.retry_at > now && !(task.lacks_leader && leader.is_some()) {
             return None;
         }
-        let error = self.net.topic(&task.topic).and_then(|topic| topic.error);
-        let error = error.or_else(|| self.net.partition_error(&task.topic, task.partition));
-        let Some(leader) = self.net.leader(&task.topic, task.partition) else {
-            task.last_error = error.map(|error| ClientError::protocol(error, None));
-            task.retry_at = now + RETRY;
-            if error.is_some_and(|error| !error.is_retriable()) {
-                task.deadline = now;
+        task.lacks_leader = leader.is_none();
+        let Some(leader) = leader else {
+            let error = self.net.topic(&task.topic).and_then(|topic| topic.error);
+            let error = error.or_else(|| self.net.partition_error(&task.topic, task.partition));
+            let error = error.map(|error| ClientError::protocol(error, None));
+            if let Some(error) = self.net.topic_refusal(&task.topic).or(error) {
+                task.failed(now, error);
             }
+            task.retry_at = now + RETRY;
             self.net.refresh_soon(now);
             return None;
         };
+        task.retry_at = now;
         match &mut task.work {
-            Work::Read(Read { asked: Some(_), .. }) | Work::Init | Work::End => {}
+            Work::Read(Read { asked: Some(_), .. }) | Work::ListOffset { asked: Some(_), .. } => {}
+            Work::Init | Work::End => {}
+            Work::ListOffset { bound, asked } => {
+                *asked = Some(self.send_list_offsets(now, leader, &task.topic, task.partition, *bound));
+            }
             Work::Read(read) => {
                 let (topic, partition) = (&task.topic, task.partition);
                 read.asked = Some(match read.from {
-                    None => self.send_list_offsets(now, leader, topic, partition),
+                    None => self.send_list_offsets(now, leader, topic, partition, Bound::LogStart),
                     Some(from) => self.send_fetch(now, leader, topic, partition, from, read),
                 });
             }
@@ -323,12 +362,22 @@ impl BatchClient {
         None
     }
 
-    fn send_list_offsets(&mut self, now: Instant, to: BrokerId, topic: &TopicName, partition: i32) -> Tag {
-        let asked = ListOffsetsPartition::default().with_partition_index(partition).with_timestamp(EARLIEST);
+    fn send_list_offsets(
+        &mut self,
+        now: Instant,
+        to: BrokerId,
+        topic: &TopicName,
+        partition: i32,
+        bound: Bound,
+    ) -> Tag {
+        let timestamp = if bound == Bound::LogStart { EARLIEST } else { LATEST };
+        let asked = ListOffsetsPartition::default().with_partition_index(partition).with_timestamp(timestamp);
         let topic =
             ListOffsetsTopic::default().with_name(wire_topic(topic.as_str())).with_partitions(vec![asked]);
-        let body =
-            ListOffsetsRequest::default().with_replica_id(messages::BrokerId(-1)).with_topics(vec![topic]);
+        let body = ListOffsetsRequest::default()
+            .with_replica_id(messages::BrokerId(-1))
+            .with_isolation_level((bound == Bound::LastStable).into())
+            .with_topics(vec![topic]);
         self.net.send(now, to, Lane::Meta, body.into(), 10, self.request_timeout)
     }
 
@@ -424,22 +473,24 @@ impl BatchClient {
             return;
         }
         let waits = |task: &Task| match &task.work {
-            Work::Read(read) => read.asked == Some(tag),
+            Work::Read(Read { asked, .. }) | Work::ListOffset { asked, .. } => *asked == Some(tag),
             Work::Append(append) => append.sent.iter().any(|sent| sent.tag == Some(tag)),
             Work::Init | Work::End => false,
         };
         let Some(id) = self.tasks.iter().find(|(_, task)| waits(task)).map(|(id, _)| *id) else {
             if let Some(error) = self.identity.on_response(now, &mut self.net, tag, result) {
                 for task in self.tasks.values_mut() {
-                    (task.deadline, task.last_error) = (now, Some(ClientError::protocol(error, None)));
+                    (task.deadline, task.last_error) = (now, Some(error.clone()));
                 }
             }
             return;
         };
         let Some(mut task) = self.tasks.remove(&id) else { return };
-        match task.take_result(tag, result) {
+        let fatal = self.net.fatal(&result);
+        match fatal.map_or_else(|| task.take_result(tag, result), Err) {
             // Nothing to read yet. The pause keeps a broker that answers at once from being asked in a tight loop.
             Ok(Progress::None) => task.retry_at = task.retry_at.max(now + MOMENT),
+            Ok(Progress::Some) if task.deadline <= now && self.identity.numbers_by_offset => {}
             Ok(Progress::Some) => {
                 task.deadline = now + self.patience;
                 task.backoff = Backoff::default();
@@ -450,10 +501,15 @@ impl BatchClient {
                 if error.retriable() && error.kind != FailureKind::Protocol(ErrorCode::CorruptMessage) =>
             {
                 task.retry_at = task.backoff.retry_at(now, Pace::REQUEST, self.net.salt());
-                task.last_error = Some(error);
+                task.failed(now, error);
+                if self.identity.numbers_by_offset && matches!(task.work, Work::Append(_)) {
+                    task.deadline = now;
+                }
                 self.net.refresh(now);
             }
-            Err(error) => return self.out.reply(id, Err(task.locate(error))),
+            Err(error) => {
+                return self.out.reply(id, Err(task.locate(self.identity.name_in(error.to(tag.api)))));
+            }
         }
         self.tasks.insert(id, task);
     }
@@ -466,6 +522,18 @@ enum Progress {
 }
 
 impl Task {
+    /// Notes the failure of an attempt, and ends the task if further ones won't help.
+    fn failed(&mut self, now: Instant, error: ClientError) {
+        if !error.retriable() {
+            self.deadline = now;
+        } else if self.expects_topic
+            && error.kind == FailureKind::Protocol(ErrorCode::UnknownTopicOrPartition)
+        {
+            self.deadline = self.deadline.min(now + UNKNOWN_TOPIC_WAIT);
+        }
+        self.last_error = Some(error);
+    }
+
     fn locate(&self, error: ClientError) -> ClientError {
         if matches!(self.work, Work::Init) {
             error
@@ -483,6 +551,15 @@ impl Task {
     fn take_result(&mut self, tag: Tag, result: Result<Response, NetError>) -> Result<Progress, ClientError> {
         match &mut self.work {
             Work::Read(read) => read.take_result(self.partition, result),
+            Work::ListOffset { asked, .. } => {
+                *asked = None;
+                match result.map_err(|error| ClientError::from(&error))? {
+                    Response::ListOffsets(body) => {
+                        Ok(Progress::Done(BatchReply::Offset(listed(&body, self.partition)?)))
+                    }
+                    _ => Err(ClientError::from(&NetError::Undecodable)),
+                }
+            }
             Work::Append(append) => append.take_result(tag, self.partition, result),
             Work::Init | Work::End => Ok(Progress::None),
         }
@@ -499,7 +576,7 @@ impl Read {
         self.asked = None;
         match result.map_err(|error| ClientError::from(&error))? {
             Response::ListOffsets(body) => {
-                let start = log_start(&body, partition)?;
+                let start = listed(&body, partition)?;
                 if self.committed.as_ref().is_some_and(|wanted| start <= wanted.start) {
                     return Err(ClientError::protocol(OUT_OF_RANGE, None));
                 }
@@ -542,7 +619,7 @@ impl Read {
     }
 }
 
-fn log_start(body: &ListOffsetsResponse, partition: i32) -> Result<Offset, ClientError> {
+fn listed(body: &ListOffsetsResponse, partition: i32) -> Result<Offset, ClientError> {
     let mut all = body.topics.iter().flat_map(|topic| &topic.partitions);
     let data = all.find(|data| data.partition_index == partition);
     let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
@@ -553,10 +630,13 @@ fn log_start(body: &ListOffsetsResponse, partition: i32) -> Result<Offset, Clien
 }
 
 fn fetched(body: FetchResponse, partition: i32) -> Result<PartitionData, ClientError> {
+    if let Some(error) = ErrorCode::try_from_code(body.error_code) {
+        return Err(ClientError::protocol(error, None));
+    }
     let mut all = body.responses.into_iter().flat_map(|topic| topic.partitions);
     let data = all.find(|data| data.partition_index == partition);
     let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
-    match ErrorCode::try_from_code(body.error_code).or(ErrorCode::try_from_code(data.error_code)) {
+    match ErrorCode::try_from_code(data.error_code) {
         None => Ok(data),
         Some(error) => Err(ClientError::protocol(error, None)),
     }

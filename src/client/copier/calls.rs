@@ -24,6 +24,15 @@ pub enum BatchCall {
         /// A range that ends at or below the last stable offset.
         offsets: Range<Offset>,
     },
+    /// Look up an offset. Unlike the admin, this does not request metadata each time, which is paced.
+    ListOffset {
+        /// The topic.
+        topic: TopicName,
+        /// The partition.
+        partition: i32,
+        /// Which offset.
+        bound: Bound,
+    },
     /// Wait until a partition may have committed records from its offset on, but not longer than a second.
     Poll {
         /// The topic.
@@ -44,6 +53,17 @@ pub enum BatchCall {
     },
 }
 
+/// One of a partition's offsets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Bound {
+    /// The log start offset.
+    LogStart,
+    /// The last stable offset.
+    LastStable,
+    /// The high watermark.
+    HighWatermark,
+}
+
 /// How a client with a transactional id appends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Writes {
@@ -54,6 +74,9 @@ pub enum Writes {
     /// All clients of the transactional id get the same producer id, so to a leader they are one idempotent producer.
     /// It accepts a batch only directly after the preceding one, whichever of them has written that. A newer epoch
     /// would not do: a leader learns of it only from the first batch, and until then accepts those of a killed client.
+    ///
+    /// An append is not retried, and ends at the first batch that gets another offset. Producers expire by their records'
+    /// timestamps, so a leader may not recognize a duplicate of old records. The caller must look at the log first.
     AtBaseOffsets,
 }
 
@@ -65,6 +88,8 @@ pub enum BatchReply {
     Basic(CopierReply),
     /// The result of `ReadCommitted`.
     Committed(Committed),
+    /// The result of `ListOffset`.
+    Offset(Offset),
     /// The result of `Init`, as the coordinator gave it.
     Producer(ProducerId, ProducerEpoch),
 }

@@ -1,6 +1,6 @@
 //! The producer that a copier writes as: its id and epoch, its sequence numbers, and the end of its transactions.
 
-use tabmq_base::sorted::SortedMap;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{Offset, ProducerEpoch, ProducerId, TopicName};
 use tabmq_protocol::batch::sequence_after;
@@ -12,8 +12,8 @@ use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes};
 
 use super::super::coordinator::{Coordinator, KeyType, Turn};
 use super::super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, TransactionProtocol};
-use super::super::transactional::{Writer, error_of, version_max};
-use super::super::{NetError, wire_topic};
+use super::super::transactional::{Writer, error_of, failure_of, version_max};
+use super::super::{ClientError, NetError, wire_topic};
 use super::calls::Writes;
 
 /// Kafka's default of `transaction.max.timeout.ms`. A transaction may span a whole partition.
@@ -45,9 +45,11 @@ enum Phase {
 pub(super) struct Identity {
     transactional_id: Option<TransactionalId>,
     /// True for `Writes::AtBaseOffsets`.
-    numbers_by_offset: bool,
+    pub numbers_by_offset: bool,
     /// The next sequence number of each partition.
     sequences: SortedMap<(TopicName, i32), i32>,
+    /// The partitions of a classic transaction.
+    added: SortedSet<(TopicName, i32)>,
     /// True if the coordinator may have an open transaction.
     is_open: bool,
     coordinator: Option<Coordinator>,
@@ -73,6 +75,7 @@ impl Identity {
             transactional_id: transactional_id.map(|id| TransactionalId(StrBytes::from_string(id))),
             numbers_by_offset: false,
             sequences: SortedMap::new(),
+            added: SortedSet::new(),
             is_open: false,
             group_coordinator: None,
             offsets: Vec::new(),
@@ -121,6 +124,16 @@ impl Identity {
         (ProducerId(self.id), ProducerEpoch(self.epoch), sequence)
     }
 
+    /// Names the transactional id in an error that denies it.
+    pub fn name_in(&self, error: ClientError) -> ClientError {
+        match &self.coordinator {
+            Some(coordinator) if error.code() == Some(ErrorCode::TransactionalIdAuthorizationFailed) => {
+                coordinator.name_in(error)
+            }
+            _ => error,
+        }
+    }
+
     /// The newest version of Produce to use.
     pub fn produce_version(&self) -> i16 {
         self.protocol.version_max(ApiKey::Produce)
@@ -133,7 +146,7 @@ impl Identity {
         }
         self.is_open = true;
         let place = (topic.clone(), partition);
-        if self.protocol == TransactionProtocol::Classic && !self.sequences.contains_key(&place) {
+        if self.protocol == TransactionProtocol::Classic && !self.added.contains(&place) {
             self.phase = Phase::Adding(place);
         }
     }
@@ -141,7 +154,7 @@ impl Identity {
     /// Begins to end the open transaction, if there is one.
     pub fn end(&mut self, commit: bool) {
         if std::mem::take(&mut self.is_open) {
-            self.sequences.clear();
+            self.added = SortedSet::new();
             (self.phase, self.asked) = (Phase::Ending { commit, is_decided: false }, None);
         }
     }
@@ -214,11 +227,12 @@ impl Identity {
         net: &mut Net,
         tag: Tag,
         result: Result<Response, NetError>,
-    ) -> Option<ErrorCode> {
+    ) -> Option<ClientError> {
         if self.asked.take_if(|asked| *asked == tag).is_none() {
             let mut coordinators = self.coordinator.iter_mut().chain(&mut self.group_coordinator);
-            coordinators.find(|coordinator| coordinator.finds(tag))?.on_response(now, net, tag, result);
-            return None;
+            return coordinators
+                .find(|coordinator| coordinator.finds(tag))?
+                .on_response(now, net, tag, result);
         }
         let (id, epoch) = match &result {
             Ok(Response::InitProducerId(body)) => (body.producer_id.0, body.producer_epoch),
@@ -231,17 +245,19 @@ impl Identity {
         }
         match (error, &mut self.phase) {
             (None, Phase::Adding(place)) => {
-                self.sequences.insert(place.clone(), 0);
+                self.added.insert(place.clone());
                 self.phase = Phase::Ready;
             }
             (None, Phase::AddingGroup) => self.phase = Phase::SendingOffsets,
             (None, Phase::SendingOffsets) => self.end(true),
             (None, Phase::Ending { .. }) if self.protocol == TransactionProtocol::Classic => {
-                self.phase = Phase::New;
+                // A `Commit` need not wait for the marker, and so works with brokers that can't bump an epoch.
+                self.phase = if self.offsets.is_empty() { Phase::New } else { Phase::Ready };
             }
             (None, Phase::Ending { is_decided: is_decided @ false, .. }) => *is_decided = true,
             (None, _) => {
                 (self.phase, self.id, self.epoch) = (Phase::Ready, id, epoch);
+                self.sequences.clear();
                 if self.coordinator.is_some() {
                     self.protocol = net.transaction_protocol();
                 }
@@ -257,7 +273,11 @@ impl Identity {
                 self.ask_at = self.backoff.retry_at(now, Pace::REQUEST, net.salt());
                 self.addressee()?.lost(now);
             }
-            (error, _) => return error,
+            (Some(_), _) => {
+                let coordinators = self.group_coordinator.iter().chain(&self.coordinator);
+                let failure = failure_of(net, tag.api, &result)?;
+                return Some(coordinators.fold(failure, |failure, coordinator| coordinator.name_in(failure)));
+            }
         }
         None
     }

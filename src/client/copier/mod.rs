@@ -10,7 +10,7 @@ use tabmq_base::time::{Duration, Instant};
 use super::{Client, ClientInput, ClientOptions, ClientOutput};
 
 pub use batch_client::BatchClient;
-pub use calls::{BatchCall, BatchReply, CopierCall, CopierReply, ReadBatches, Writes};
+pub use calls::{BatchCall, BatchReply, Bound, CopierCall, CopierReply, ReadBatches, Writes};
 
 /// A `BatchClient` with only the calls that export and import need.
 #[derive(Debug)]

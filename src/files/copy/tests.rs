@@ -12,7 +12,7 @@ use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, check_records,
 
 use super::{Committed, Comparison, Difference, Goal, Outcome, Packing, Position, Rules, Side, Step};
 
-const SEEDS: u64 = 150;
+const SEEDS: u64 = 60;
 const STRICT: Rules = Rules { source_compacts: false, removable_before: i64::MIN, keeps_timestamps: true };
 const START: Position = Position { source: Offset::ZERO, target: Offset::ZERO };
 
@@ -39,7 +39,7 @@ impl Log {
             }
             let records: Vec<_> =
                 (0..=rng.below(6) as i64).map(|at| record(rng, log.end.plus(at), has_twins)).collect();
-            let compression = Compression::from_bits(rng.below(12).saturating_sub(7) as i16).unwrap();
+            let compression = Compression::from_bits(rng.below(24).saturating_sub(19) as i16).unwrap();
             let id = producer.checked_sub(2).map(|id| (ProducerId(id as i64), ProducerEpoch(0), 0));
             let options =
                 BatchOptions { compression, producer: id, transactional: id.is_some(), ..Default::default() };

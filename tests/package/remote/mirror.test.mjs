@@ -49,7 +49,7 @@ testMore(
       .producer()
       .send({
         topic: 'orders',
-        messages: Array.from({ length: 2000 }, (_, n) => ({
+        messages: Array.from({ length: 2500 }, (_, n) => ({
           key: n % 7 ? `customer ${n % 50}` : null,
           value: n % 11 ? `${n} ${filling}` : null,
           headers: n % 2 ? { trace: `${n}`, tags: ['a', 'b'], none: null } : {},

@@ -12,11 +12,13 @@ import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSTimeout, fieldsOf } from
 import { asking, sleep, within } from '../platform/index.js'
 import { Kafka, askAllUntil, topicIdOf } from '../kafka/index.js'
 import {
+  PATIENCE_MS,
   appendChunk,
   configsOf,
   hasRecords,
   offsetsOf,
   packingOf,
+  partitionsOf,
   readChunk,
   warnOfOpenTransaction,
 } from './copier/index.js'
@@ -25,8 +27,6 @@ import { createCopy } from './mirrored-configs.js'
 const VERSION = 1
 /** The most chunks, each of another partition, in one transaction. */
 const CHUNKS_MAX = 16
-/** A read or a write fails after this time without progress, in ms. */
-const PATIENCE_MS = 120_000
 /** After this time, the coordinator aborts the transaction of a copy that has crashed, in ms. */
 const TRANSACTION_MS = 60_000
 /** A transaction that keeps the copy waiting for this long is worth a warning, in ms. */
@@ -110,7 +110,7 @@ export class MirroredTopic {
     this.#topicIds.source = await topicIdOf(this.#source, topic)
     // Before the topic is changed, and before a running copy is fenced.
     await this.#committed()
-    const partitions = await partitionsOf(this.#source, topic)
+    const partitions = (await partitionsOf(this.#source, topic)).length
     const isNew = await createCopy({
       source: this.#source,
       target: this.#target,
@@ -125,7 +125,7 @@ export class MirroredTopic {
         (broker) => topicIdOf(broker, topic),
         (ids) => ids.every((one) => one && one === ids[0]),
       )
-    if (!isNew && (await partitionsOf(this.#target, topic)) < partitions)
+    if (!isNew && (await partitionsOf(this.#target, topic)).length < partitions)
       await this.#target.createPartitions({ topicPartitions: [{ topic, count: partitions }] })
 
     this.#packing = packingOf(await configsOf(this.#target, topic))
@@ -165,9 +165,10 @@ export class MirroredTopic {
   /** The target's partitions with records. Even a new one may have a marker, of a transaction in a deleted topic. */
   async #filledPartitions() {
     const { topic } = this.#parts
-    const stable = await offsetsOf(this.#target, topic, 'lastStable')
+    const offsets = await this.#target.fetchTopicOffsets(topic)
+    const stable = await offsetsOf(this.#writer.copier, topic, [...offsets.keys()], 'lastStable')
     const filled = []
-    for (const { partition, low, high } of await this.#target.fetchTopicOffsets(topic)) {
+    for (const { partition, low, high } of offsets) {
       const isFilled =
         low !== '0' ||
         stable[partition] < Number(high) ||
@@ -210,7 +211,7 @@ export class MirroredTopic {
     const { topic, follow, signal } = this.#parts
     for (let warnAt = follow ? Infinity : Date.now() + WARN_MS; !this.#mustRenew;) {
       signal.throwIfAborted()
-      const stable = await offsetsOf(this.#source, topic, 'lastStable')
+      const stable = await offsetsOf(this.#reader.copier, topic, await partitionsOf(this.#source, topic), 'lastStable')
       if (stable.slice(this.#next.length).some((end) => end > 0))
         throw new KafkaJSError(`Topic '${topic}' has more partitions now: begin again to copy them, too`, {
           retriable: false,
@@ -278,9 +279,3 @@ export class MirroredTopic {
 
 /** Resolves when the work has ended or failed, or takes too long. @param {Promise<void>} work */
 const inTime = (work) => within(LEAVE_MS, work, () => new KafkaJSTimeout('The target does not answer')).catch(() => {})
-
-/** @param {import('../kafka/admin/admin.js').Admin} admin @param {string} topic */
-async function partitionsOf(admin, topic) {
-  const { topics } = await admin.fetchTopicMetadata({ topics: [topic] })
-  return topics[0].partitions.length
-}

@@ -7,7 +7,6 @@ import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 import { decodeBatches } from '../../kafka/index.js'
 import { appendChunk, countRecords, hasRecords, readChunk } from './chunks.js'
-import { offsetsOf } from './topics.js'
 
 /** A leader forgets producers. So after this time without a write, its end offset is checked before the next one, in ms. */
 const IDLE_MS = 1000
@@ -114,10 +113,13 @@ export class PartitionCopy {
       if (!batch || batch.producerId !== producer) break
       end = batch.lastOffset + 1
     }
-    return pending.filter(({ target }) => target <= end).at(-1) ?? position
+    return pending.filter(({ target }) => target <= Math.min(end, high)).at(-1) ?? position
   }
 
-  /** Resolves with false if somebody else has written to the target. Call `locate` again then. @param {Writing} writing */
+  /**
+   * Resolves with false if the target does not end where it should. After that or a failure, call `locate` again.
+   * @param {Writing} writing
+   */
   async write(writing) {
     const { target } = this.#clients
     const { topic, partition } = this.#place
@@ -125,17 +127,16 @@ export class PartitionCopy {
     for (let writtenAt = -Infinity; chunk.records > 0;) {
       writing.failed.throwIfAborted()
       if (Date.now() - writtenAt > IDLE_MS) {
-        const ends = await offsetsOf(target.admin, topic, 'highWatermark', [partition])
-        if (ends[partition] !== this.position.target) return false
+        const end = await asking(() => target.batches.listOffset(topic, partition, 'highWatermark'))
+        if (end !== this.position.target) return false
       }
       const after = chunk.ends[chunk.ends.length - 1]
       const [appended, prepared] = await Promise.allSettled([
         appendChunk(target.batches, this.#place, chunk).finally(() => (writtenAt = Date.now())),
         this.#prepare({ source: chunk.next, target: after.target }, chunk.ends, writing),
       ])
-      if (appended.status === 'rejected' && appended.reason.type !== 'OUT_OF_ORDER_SEQUENCE_NUMBER')
-        throw appended.reason
-      if (appended.status === 'rejected' || !appended.value) return false
+      if (appended.status === 'rejected') throw appended.reason
+      if (!appended.value) return false
       this.position = after
       this.isWritten = true
       this.left = Math.max(0, writing.end - chunk.next)

@@ -39,7 +39,7 @@ export class SharedTopicCopy {
 
   /**
    * Copies up to the offset `until`, or the last stable offset. Resolves with the source offset that it has reached.
-   * @param {{ until?: number, onProgress?: (progress: import('./topic-copy.js').Progress) => void }} [options]
+   * @param {{ until?: number, onProgress?: (progress: import('./topic-copy.js').Progress) => unknown }} [options]
    */
   run({ until = Infinity, onProgress } = {}) {
     return this.#clients.call(async () => {
@@ -48,7 +48,7 @@ export class SharedTopicCopy {
       if (!checkpoints) throw new KafkaJSNonRetriableError(`The target has no topic '${topic}'`)
       const place = { topic, partition: 0 }
       const packing = packingOf(await configsOf(target.admin, topic))
-      const end = Math.min(until, (await offsetsOf(source.admin, topic, 'lastStable', [0]))[0])
+      const end = Math.min(until, (await offsetsOf(source.batches, topic, [0], 'lastStable'))[0])
       const done = { records: 0, bytes: 0, next: this.next ?? 0 }
       const producer = this.#clients.openProducer()
       try {
@@ -64,7 +64,7 @@ export class SharedTopicCopy {
           done.records += chunk.records
           done.bytes += chunk.bytes.length
           done.next = chunk.next
-          onProgress?.({ records: done.records, bytes: done.bytes, left: Math.max(0, end - done.next) })
+          await onProgress?.({ records: done.records, bytes: done.bytes, left: Math.max(0, end - done.next) })
         }
         return done
       } finally {

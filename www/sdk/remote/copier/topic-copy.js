@@ -1,14 +1,15 @@
 // The copy of one topic in a migration: its plan, its run, the translation of its offsets, and its verification.
 import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { sleep } from '../../platform/index.js'
+import { PATIENCE_MS } from './chunks.js'
 import { PartitionCopy } from './partition-copy.js'
-import { configsOf, offsetsOf, packingOf, rulesOf, warnOfOpenTransaction } from './topics.js'
+import { configsOf, offsetsOf, packingOf, partitionsOf, rulesOf, warnOfOpenTransaction } from './topics.js'
 
 const EMPTY = { low: 0, stable: 0, high: 0 }
-/** The most attempts to write a partition, in a row, after which nobody has made progress in it. */
-const ATTEMPTS_MAX = 20
-/** The pause before the first new attempt, and between looks at an open transaction, in ms. */
-const PAUSE_MS = 50
+/** The pause between looks at an open transaction, and the shortest and longest one before a new attempt to write, in ms. */
+const [PAUSE_MS, PAUSE_MAX_MS] = [50, 1000]
+/** For this long a broker may not know a new topic, in ms. After that the topic has been deleted. */
+const UNKNOWN_MS = 10_000
 /** A transaction that stays open for this long is worth a warning, in ms. */
 const WARN_MS = 500
 
@@ -97,20 +98,22 @@ export class TopicCopy {
   /** Reads what `PartitionCopy.locate` needs. @param {number[]} [partitions] all by default */
   async #survey(partitions) {
     const stored = await this.#checkpoints?.read()
-    const target = this.#checkpoints ? await this.#offsets(this.#clients.target.admin, partitions) : []
-    const source = await this.#offsets(this.#clients.source.admin, partitions)
+    const target = this.#checkpoints ? await this.#offsets(this.#clients.target, partitions) : []
+    const source = await this.#offsets(this.#clients.source, partitions)
     this.#hasBegun ||= Boolean(stored?.size)
     const locate = (/** @type {PartitionCopy} */ copy) =>
       copy.locate(stored?.get(copy.partition), target[copy.partition] ?? EMPTY, source[copy.partition], this.#rules)
     return { count: source.length, locate }
   }
 
-  /** Read in ascending order, so that they ascend. @param {import('./topics.js').Admin} admin @param {number[]} [partitions] */
-  async #offsets(admin, partitions) {
-    const low = await offsetsOf(admin, this.#topic, 'logStart', partitions)
-    const stable = await offsetsOf(admin, this.#topic, 'lastStable', partitions)
-    const high = await offsetsOf(admin, this.#topic, 'highWatermark', partitions)
-    return low.map((_, at) => ({ low: low[at], stable: stable[at], high: high[at] }))
+  /** @param {Clients['source']} cluster @param {number[]} [partitions] */
+  async #offsets({ admin, batches }, partitions) {
+    partitions ??= await partitionsOf(admin, this.#topic)
+    const low = await offsetsOf(batches, this.#topic, partitions, 'logStart')
+    const high = await offsetsOf(batches, this.#topic, partitions, 'highWatermark')
+    // Read last, so that only an open transaction makes it smaller than `high`, and no append in between.
+    const stable = await offsetsOf(batches, this.#topic, partitions, 'lastStable')
+    return low.map((_, at) => ({ low: low[at], stable: Math.min(stable[at], high[at]), high: high[at] }))
   }
 
   /**
@@ -146,9 +149,10 @@ export class TopicCopy {
   /** The source's last stable offsets, once the transactions that are open now have ended. */
   async #stableEnds() {
     const { source, log, signal } = this.#clients
-    const high = await offsetsOf(source.admin, this.#topic, 'highWatermark')
+    const partitions = await partitionsOf(source.admin, this.#topic)
+    const high = await offsetsOf(source.batches, this.#topic, partitions, 'highWatermark')
     for (let waitedMs = 0; ; waitedMs += PAUSE_MS) {
-      const stable = await offsetsOf(source.admin, this.#topic, 'lastStable')
+      const stable = await offsetsOf(source.batches, this.#topic, partitions, 'lastStable')
       const open = high.findIndex((end, partition) => stable[partition] < end)
       if (open < 0) return stable
       if (waitedMs === WARN_MS) warnOfOpenTransaction(log, this.#topic, open, stable[open])
@@ -158,15 +162,26 @@ export class TopicCopy {
 
   /** @param {PartitionCopy} copy @param {import('./partition-copy.js').Writing} writing */
   async #write(copy, writing) {
-    for (let attempts = 1; ; attempts++) {
-      const before = copy.position.target
-      if (await copy.write(writing)) return
-      await sleep(PAUSE_MS * attempts, this.#clients.signal)
-      await this.#locateAgain(copy)
-      if (copy.conflict) throw new KafkaJSNonRetriableError(copy.conflict)
-      if (copy.position.target > before) attempts = 0
-      if (attempts === ATTEMPTS_MAX)
-        throw new KafkaJSNonRetriableError(`The target refuses the sequence numbers of the records for ${copy.name}`)
+    let [reached, reachedAt] = [copy.position.target, Date.now()]
+    for (let isFirst = true; ; isFirst = false) {
+      /** @type {Error & { type?: string } | undefined} */ let failure
+      try {
+        if (!isFirst) await this.#locateAgain(copy)
+        if (copy.conflict) throw new KafkaJSNonRetriableError(copy.conflict)
+        if (await copy.write(writing)) return
+      } catch (error) {
+        if (!error.retriable && error.type !== 'OUT_OF_ORDER_SEQUENCE_NUMBER') throw error
+        failure = error
+      }
+      if (copy.position.target > reached) [reached, reachedAt] = [copy.position.target, Date.now()]
+      const waitedMs = Date.now() - reachedAt
+      if (waitedMs > (failure?.type === 'UNKNOWN_TOPIC_OR_PARTITION' ? UNKNOWN_MS : PATIENCE_MS))
+        throw (
+          failure ?? new KafkaJSNonRetriableError(`The target does not keep the offsets of the records in ${copy.name}`)
+        )
+      await sleep(Math.min(PAUSE_MAX_MS, PAUSE_MS + waitedMs / 2), this.#clients.signal)
+      this.#clients.signal.throwIfAborted()
+      writing.failed.throwIfAborted()
     }
   }
 
@@ -200,7 +215,8 @@ export class TopicCopy {
    */
   verify({ onProgress } = {}) {
     return this.#clients.call(async () => {
-      const ends = await offsetsOf(this.#clients.target.admin, this.#topic, 'highWatermark')
+      const { admin, batches } = this.#clients.target
+      const ends = await offsetsOf(batches, this.#topic, await partitionsOf(admin, this.#topic), 'highWatermark')
       const done = { records: 0, gone: 0 }
       await this.#forEach(this.#partitions, async (copy, failed) => {
         await this.#verifyEnd(copy, ends[copy.partition] ?? 0)

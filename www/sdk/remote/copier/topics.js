@@ -1,5 +1,6 @@
 // The offsets and configs of a topic that a copy depends on.
 import { CompressionTypes, ConfigResourceTypes } from '../../base/index.js'
+import { asking } from '../../platform/index.js'
 
 const NAMES = [
   'cleanup.policy',
@@ -10,6 +11,8 @@ const NAMES = [
   'retention.ms',
   'segment.bytes',
 ]
+/** The most requests for a topic's offsets in flight. */
+const REQUESTS_MAX = 32
 /** For a broker that does not tell its limit. */
 const BATCH_BYTES = 1_000_000
 /** How far a broker's clock may be ahead of ours, in ms. */
@@ -25,15 +28,23 @@ const CODECS = Object.fromEntries(
  * @typedef {{ sourceCompacts: boolean, removableBefore: number, keepsTimestamps: boolean }} Rules
  */
 
+/** The numbers of a topic's partitions. @param {Admin} admin @param {string} topic */
+export async function partitionsOf(admin, topic) {
+  const { topics } = await admin.fetchTopicMetadata({ topics: [topic] })
+  return topics[0].partitions.map((_, partition) => partition)
+}
+
 /**
  * Resolves with an array that is indexed by partition.
- * @param {Admin} admin @param {string} topic @param {'logStart' | 'lastStable' | 'highWatermark'} at
- * @param {number[]} [partitions] all by default
+ * @param {import('./chunks.js').Client} client @param {string} topic @param {number[]} partitions
+ * @param {'logStart' | 'lastStable' | 'highWatermark'} at
  */
-export async function offsetsOf(admin, topic, at, partitions) {
+export async function offsetsOf(client, topic, partitions, at) {
   /** @type {number[]} */ const offsets = []
-  for (const { partition, offset } of await admin.listOffsets({ topic, at, partitions }))
-    offsets[partition] = Number(offset)
+  const list = async (/** @type {number} */ partition) =>
+    (offsets[partition] = await client.listOffset(topic, partition, at))
+  for (let first = 0; first < partitions.length; first += REQUESTS_MAX)
+    await asking(() => Promise.all(partitions.slice(first, first + REQUESTS_MAX).map(list)))
   return offsets
 }
 
