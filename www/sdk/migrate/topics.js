@@ -73,9 +73,10 @@ export async function planTopics(context, names) {
         replicationFactor: target.replicationFactor,
         async translate(topic, partition, offsets) {
           const move = /** @type {TopicMove} */ (moves.get(topic))
-          await (catchingUp = catchingUp.then(
-            () => source.isLive && move.mayEndBefore(partition, offsets) && catchUp(move),
-          ))
+          catchingUp = catchingUp.then(async () => {
+            if (source.isLive && move.mayEndBefore(partition, offsets)) await catchUp(move)
+          })
+          await catchingUp
           return move.copy.translate(partition, offsets)
         },
       },

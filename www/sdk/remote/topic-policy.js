@@ -62,7 +62,7 @@ async function withLargestMessages(admin, spec, refusedBytes) {
   return spec
 }
 
-/** @param {Admin} admin @param {Spec} wanted @param {boolean} keepsReplicas */
+/** @param {Admin} admin @param {Spec} wanted @param {boolean} keepsReplicas @returns {Promise<Spec>} */
 async function smallestForm(admin, wanted, keepsReplicas) {
   const brokers = Math.min((await admin.describeCluster()).brokers.length, REPLICAS_MAX)
   const others = keepsReplicas ? [] : [3, 5, 4, 2, -1, 1].filter((factor) => factor <= brokers)

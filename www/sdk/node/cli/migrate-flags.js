@@ -171,7 +171,7 @@ function rabbitmqUrlOf(text) {
   if (!URL.canParse(text)) wrong('--to: is no valid URL. Percent-encode special characters in the password')
   const url = new URL(text)
   if (url.username && !url.password) {
-    const password = process.env.TABMQ_AMQP_PASSWORD
+    const password = process.env.TABMQ_AMQP_PASSWORD ?? ''
     if (!password) wrong('--to: the URL has a user, but no password. Set TABMQ_AMQP_PASSWORD')
     url.password = encodeURIComponent(password)
   }
