@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { certificate } from '../../support/certificates.mjs'
 import { COMMAND, defer, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
@@ -69,7 +70,13 @@ testMore('flags choose what moves', async (t) => {
   }
   assert.equal(await planned('--group', 'two', '--replication-factor', '1'), '3: orders,short,two x1')
   assert.equal(await planned('--no-groups', '--allow-loss'), '0: orders,short x2')
-  assert.equal(await planned('--no-topics'), '0:  x2')
+  const queues = await openQueues(source.cluster)
+  await queues.api('PUT', '/api/queues/%2F/jobs', { durable: true })
+  await queues.close()
+  assert.match(await planned('--no-topics'), /^0: __queues/)
+  assert.equal(await planned('--no-topics', '--no-queues'), '0:  x2')
+  assert.equal(await planned('--topic', 'orders', '--no-groups'), '0: orders x2')
+  assert.match(await planned('--topic', 'orders', '--no-groups', '--queues'), /^0: orders,__queues/)
 })
 
 testMore('Ctrl-C ends the command, which then resumes', async (t) => {

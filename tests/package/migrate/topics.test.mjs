@@ -140,7 +140,7 @@ test('topics', async (t) => {
       return ['segment.bytes', 'flush.ms'].find((name) => name in configs)?.concat(' is ours')
     })
     const texts = textsOf((await move('policed')).leftOut)
-    for (const part of ['(segment.bytes is ours)', '(flush.ms is ours)', 'gets max.message.bytes=2097152'])
+    for (const part of ['(segment.bytes is ours)', '(flush.ms is ours)', '(too large), and gets 2097152'])
       assert.ok(texts.includes(part), texts)
     const { conflicts } = await move('', { topics: ['forever', 'misnamed'], dryRun: true })
     assert.match(textsOf(conflicts), /refuses retention.ms=-1 \(not forever\).*\n.*refuses to create it: no such names/)
@@ -162,8 +162,19 @@ test('topics', async (t) => {
         return setOffsets.call(this, given)
       },
     )
-    assert.match((await move('growing')).warnings.join(), /'growing' has grown during the migration/)
+    const told = []
+    const { warnings } = await move('growing', { onWarning: (text) => told.push(text) })
+    assert.match(told.join(), /'growing' has grown during the migration/)
+    assert.deepEqual(warnings, told)
     slow.mock.restore()
+  })
+
+  await t.test('of an unfinished restore get a warning, and its marker stays behind', async () => {
+    const other = await side(t)
+    await other.create('__tabmq_restore')
+    const { items, warnings } = await migrate({ from: other.cluster, to: target.cluster, dryRun: true })
+    assert.deepEqual(items, [])
+    assert.match(warnings.join(), /restore into the source/)
   })
 
   await t.test('and other options are checked', async () => {

@@ -92,7 +92,10 @@ export class GroupMove {
           return found
         }
       }
-      const conflict = found.missingPermissions.length === 0 && (await this.#compare(target, onTarget))
+      const isHidden =
+        (onTarget.has(this.name) && !access.allows('Describe')) ||
+        (onTarget.has(this.#progressGroup) && !progress.allows('Describe'))
+      const conflict = !isHidden && (await this.#compare(target, onTarget))
       if (conflict) found.conflicts.push({ ...subject, text: conflict })
     }
     if (hasConfigs) {
@@ -101,8 +104,9 @@ export class GroupMove {
       const omissions = missing.length === 0 ? await this.#planConfigs(target, configs) : []
       found.leftOut.push(...omissions.map((text) => ({ ...subject, text, losesMessages: false })))
     }
-    const counts = { offsets: this.#toSet.length, ...(hasConfigs && { configs: Object.keys(this.#configs).length }) }
-    const isIdle = found.missingPermissions.length === 0 && Object.values(counts).every((count) => count === 0)
+    const [offsets, changed] = [this.#toSet.length, Object.keys(this.#configs).length]
+    const counts = { offsets, ...(changed > 0 && { configs: changed }) }
+    const isIdle = found.missingPermissions.length + offsets + changed === 0
     const action = isIdle ? 'none' : this.#hasBegun ? 'resume' : onTarget.has(this.name) ? 'reuse' : 'create'
     found.items.push({ ...subject, action, counts })
     return found
@@ -206,15 +210,18 @@ export class GroupMove {
   /** Resolves with a text for each config that does not move. @param {Admin} target @param {import('./topic-configs.js').Configs} wanted */
   async #planConfigs(target, wanted) {
     const own = await ownConfigs(target, GROUP, this.name).catch(unlessLacking(undefined))
-    if (!own) return [`goes without ${listed(wanted)}, because the target has no group configs`]
+    if (!own) return [`the target has no group configs, such as ${listed(wanted)}`]
     const different = differing(own, wanted)
-    const texts = different.length > 0 ? [`keeps its own ${listed(picked(own, different))} on the target`] : []
+    const texts =
+      different.length > 0
+        ? [`the target keeps ${listed(picked(own, different))} instead of ${listed(picked(wanted, different))}`]
+        : []
     for (const name of Object.keys(wanted).filter((one) => !(one in own)))
       await this.#alter(target, picked(wanted, [name]), true).then(
         () => (this.#configs[name] = wanted[name]),
         (error) => {
           if (error.retriable !== false) throw error
-          texts.push(`goes without ${name}=${wanted[name]}, which the target refuses (${error.message})`)
+          texts.push(`the target refuses ${name}=${wanted[name]} (${error.message})`)
         },
       )
     return texts

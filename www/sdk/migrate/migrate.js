@@ -128,7 +128,9 @@ class Migration {
     const options = this.#options
     const { kafka: target } = options
     const { signal } = this.#ending
-    const { names, others, hasJournal } = await selectTopics(source, options.topics, signal)
+    const { names, others, hasJournal, isRestoring } = await selectTopics(source, options.topics, signal)
+    if (isRestoring)
+      this.#log.warn('A restore into the source is under way or was interrupted, so its topics may be incomplete')
     const context = { source, options, signal, log: this.#log }
     /** @type {import('./step.js').MovedTopics} */
     let topics = { names: new Set(), progressId: '', replicationFactor: -1, translate: async () => [] }

@@ -93,23 +93,28 @@ export class TopicMove {
     await this.#readSource(admins)
     const exists = !(await this.#planCreation(admins, access.allows('Describe')))
     // What the target has can be checked only as far as it may be read.
-    if (exists && access.allows('Read') && this.#shared.canReadProgress) await this.#inspect()
-    if (exists && access.allows('DescribeConfigs') && access.allows('Describe')) await this.#checkExisting(admins)
-    if (
-      this.left > 0 &&
-      (await this.#records.oldest()) < Date.now() - retentionOf(this.#sourceConfigs.all, 'retention.ms')
-    )
+    const isVisible = exists && access.allows('Describe')
+    if (isVisible) await this.#checkPartitions(admins)
+    if (isVisible && access.allows('Read') && this.#shared.canReadProgress) await this.#inspect()
+    else if (isVisible && (await admins.target.fetchTopicOffsets(topic)).some(({ high }) => high !== '0'))
+      this.#conflict(
+        "it has records on the target. Without the missing permissions, it can't be told whether they are from this source",
+      )
+    const actual = isVisible && access.allows('DescribeConfigs') && (await this.#checkConfigs(admins))
+    const final = actual ? { ...actual, ...this.#changes.after } : this.#sourceConfigs.all
+    if (this.left > 0 && (await this.#records.oldest()) < Date.now() - retentionOf(final, 'retention.ms'))
       found.warnings.push(
         `Topic '${topic}' has records that are older than its retention.ms, so the target will soon delete them. ` +
           'To keep them, first create the topic there with a longer retention',
       )
     const isIdle = this.left === 0 && Object.keys(this.#changes.after).length === 0
-    const begun = ['resumable', 'complete'].includes(this.#copy?.state ?? '') ? 'resume' : 'reuse'
+    const hasBegun =
+      ['resumable', 'complete'].includes(this.#copy?.state ?? '') || (actual && actual[BEFORE] === CREATED)
     const replicas = this.spec?.replicationFactor ?? -1
     found.items.push({
       kind: 'topic',
       name: topic,
-      action: !exists ? 'create' : isIdle ? 'none' : begun,
+      action: !exists ? 'create' : isIdle ? 'none' : hasBegun ? 'resume' : 'reuse',
       counts: {
         partitions: this.#offsets.length,
         ...(replicas > 0 && replicas !== target.replicationFactor && { replicas }),
@@ -124,8 +129,9 @@ export class TopicMove {
     const isCheckedAgain = this.#copy !== undefined
     const found = (this.#found = noFindings())
     await this.#readSource(admins)
+    await this.#checkPartitions(admins)
     await this.#inspect()
-    const actual = await this.#checkExisting(admins, { readsAll: false })
+    const actual = await this.#checkConfigs(admins, { readsAll: false })
     const [reason] = [
       ...found.conflicts.map(({ text }) => text),
       ...found.missingPermissions.map(
@@ -152,26 +158,28 @@ export class TopicMove {
   async finish(admins) {
     const { source, log } = this.#shared
     const { after } = this.#changes
-    if (this.#canAlter && Object.keys(after).length > 0) {
-      const problem = await alterTopic(admins.target, this.name, after).then(
-        async () => {
-          const { all } = await effectiveConfigs(admins.target, this.name)
-          const wrong = differing(all, after)
-          return wrong.length > 0 && `it still has ${listed(picked(all, wrong))}`
-        },
-        (error) => {
-          if (![...REFUSALS, ...DENIED].includes(error.type)) throw error
-          return error.message
-        },
-      )
-      if (problem) log.warn(`Topic '${this.name}' must still be given the source's ${listed(after)} (${problem})`)
-    }
+    const problem = Object.keys(after).length > 0 && (await this.#setFinalConfigs(admins.target, after))
+    if (problem) log.warn(`Topic '${this.name}' must still be given the source's ${listed(after)} (${problem})`)
     if (!source.isLive) return
     const ends = await admins.source.listOffsets({ topic: this.name })
     if (ends.some(({ partition, offset }) => this.mayEndBefore(partition, [Number(offset)])))
       log.warn(
         `Topic '${this.name}' has grown during the migration. Stop its producers, and migrate again to copy the rest`,
       )
+  }
+
+  /** Resolves with the reason if they can't be set. @param {Admins['target']} admin @param {Configs} configs */
+  async #setFinalConfigs(admin, configs) {
+    if (!this.#canAlter) return 'the permission to AlterConfigs is missing'
+    try {
+      await alterTopic(admin, this.name, configs)
+    } catch (error) {
+      if (![...REFUSALS, ...DENIED].includes(error.type)) throw error
+      return String(error.message)
+    }
+    const { all } = await effectiveConfigs(admin, this.name)
+    const wrong = differing(all, configs)
+    if (wrong.length > 0) return `it still has ${listed(picked(all, wrong))}`
   }
 
   /** @param {Admins} admins */
@@ -234,11 +242,9 @@ export class TopicMove {
       return this.#loss(
         `the target refuses ${name}=${value} (${reason}), and its default may lose records. Create the topic there with the closest value`,
       )
-    const instead =
-      name in accepted
-        ? `gets ${name}=${accepted[name]}, because the target refuses ${value}`
-        : `goes without ${name}=${value}, which the target refuses`
-    this.#leaveOut(`${instead} (${reason})`)
+    this.#leaveOut(
+      `the target refuses ${name}=${value} (${reason})${name in accepted ? `, and gets ${accepted[name]}` : ''}`,
+    )
     if (name === MESSAGE_BYTES && name in accepted) await this.#checkSizes(accepted)
   }
 
@@ -255,7 +261,7 @@ export class TopicMove {
     this.#changes.after = after
     if (!this.#canAlter && Object.keys(after).length > 0)
       this.#leaveOut(
-        `needs ${listed(timestamps)} for the copy. Set ${listed(after)} afterwards, or grant AlterConfigs on it first`,
+        `the copy needs ${listed(timestamps)}. Set ${listed(after)} afterwards, or grant AlterConfigs first`,
       )
     for (const more of this.#canAlter ? [keeping, {}] : []) {
       if (Object.keys({ ...timestamps, ...more }).length === 0) break
@@ -267,10 +273,9 @@ export class TopicMove {
     await this.#checkKeys(this.spec.configs)
   }
 
-  /** Resolves with the topic's configs. @param {Admins} admins @param {{ readsAll?: boolean }} [options] */
-  async #checkExisting({ target: admin }, { readsAll = true } = {}) {
+  /** @param {Admins} admins */
+  async #checkPartitions({ target: admin }) {
     const topic = this.name
-    const { all, copied } = this.#sourceConfigs
     const [{ partitions }] = (await admin.describeTopics({ topics: [topic] })).topics
     const counts = `${partitions.length} partitions on the target, and ${this.#offsets.length} in the source`
     if (partitions.length < this.#offsets.length) this.#conflict(`it has ${counts}. Add partitions, or delete it there`)
@@ -278,17 +283,20 @@ export class TopicMove {
       this.#found.warnings.push(
         `Topic '${topic}' has ${counts}, so new records of a key may go to another partition than its old ones`,
       )
+  }
 
+  /** Resolves with the configs of a topic that exists. @param {Admins} admins @param {{ readsAll?: boolean }} [options] */
+  async #checkConfigs({ target: admin }, { readsAll = true } = {}) {
+    const topic = this.name
+    const { all, copied } = this.#sourceConfigs
     const { all: actual } = await effectiveConfigs(admin, topic)
     const changes = (this.#changes = { before: {}, after: { ...this.#changes.after, ...pendingConfigs(actual, all) } })
     const final = { ...actual, ...changes.after }
     const different = differing(final, copied)
     if (different.length > 0)
-      this.#found.warnings.push(
-        `Topic '${topic}' exists on the target, and keeps its own ${listed(picked(final, different))}`,
+      this.#leaveOut(
+        `the target keeps ${listed(picked(final, different))} instead of ${listed(picked(all, different))}`,
       )
-    if (!this.#canAlter && Object.keys(changes.after).length > 0)
-      this.#leaveOut(`must still be given the source's ${listed(changes.after)}, which needs AlterConfigs on it`)
     this.mayCopy = this.left > 0 || actual[TYPE] !== 'LogAppendTime'
     if (this.left === 0) return actual
 

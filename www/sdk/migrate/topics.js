@@ -31,6 +31,7 @@ export async function selectTopics(source, wanted, signal) {
   return {
     names: [...names],
     others: [...all].filter((name) => !names.has(name)),
+    isRestoring: topics.some(({ name }) => name === RESTORE_TOPIC),
     hasJournal: topics.some(({ name }) => name === JOURNAL_TOPIC),
   }
 }

@@ -89,7 +89,9 @@ export function flagsOf(args) {
   const [source] = positionals
   const sourceBrokers = existsSync(source) ? undefined : brokersOf(source)
   if (!sourceBrokers && !existsSync(source))
-    wrong(`SOURCE: ${/[@:]/.test(source) ? 'it' : source} is not a data folder, a snapshot file, or HOST:PORT`)
+    wrong(
+      `SOURCE: ${/[@:]/.test(source) || values.user || values['source-user'] ? 'it' : source} is not a data folder, a snapshot file, or HOST:PORT`,
+    )
   for (const name of LOGIN_FLAGS)
     if (!sourceBrokers && `source-${name}` in values) wrong(`--source-${name}: is only for a running source`)
 

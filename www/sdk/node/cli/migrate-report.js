@@ -95,7 +95,9 @@ function findingLines(findings) {
   }
   return [...alike.values()].map(({ kind, text, names }) => {
     const more = names.length > NAMES_MAX ? ` and ${digits(names.length - NAMES_MAX)} more` : ''
-    return names.length > 0 ? `${kind} ${names.slice(0, NAMES_MAX).join(', ')}${more}: ${text}` : text
+    return names.length > 0
+      ? `${kind}${names.length > 1 && !kind.endsWith('s') ? 's' : ''} ${names.slice(0, NAMES_MAX).join(', ')}${more}: ${text}`
+      : text
   })
 }
 
@@ -105,8 +107,16 @@ function permissionLines(missing) {
   const isForProgress = missing.some(
     ({ resourceType, name }) => resourceType !== 'Topic' && name.startsWith('tabmq-migrate.'),
   )
-  const hint = "Names that begin with 'tabmq-migrate.' hold the progress. ACLs for that prefix cover them all."
-  return isForProgress ? [...lines, hint] : lines
+  const creates = missing.some(({ operation }) => operation === 'Create')
+  return [
+    ...lines,
+    ...(isForProgress
+      ? ["Names that begin with 'tabmq-migrate.' hold the progress. ACLs for that prefix cover them all."]
+      : []),
+    ...(creates
+      ? ["Create is needed only for a topic that does not exist. Without it, the target's policy can't be checked."]
+      : []),
+  ]
 }
 
 /** @param {import('../../index.js').MigrationReport} report @param {Set<string>} warned the warnings that have been printed @param {Flags} flags */
@@ -170,8 +180,9 @@ export class ProgressLine {
     const activity = `${phase} ${step}`
     const amount = `${digits(done)} of ${digits(of)} (${Math.floor((100 * done) / of)}%)`
     const text = shown(phase === 'opening' ? (name ?? activity) : `${activity}: ${amount}`)
+    const isComplete = of > 0 && done >= of
     const isDue = performance.now() - this.#last.at >= (isTTY ? TERMINAL_MS : LOG_MS)
-    if (text === this.#last.text || (activity === this.#last.activity && done < of && !isDue)) return
+    if (text === this.#last.text || (activity === this.#last.activity && !isComplete && !isDue)) return
     this.#last = { activity, text, at: performance.now() }
     this.#stream.write(isTTY ? `\r${text.slice(0, (columns || 80) - 1)}\x1b[K` : `${text}\n`)
   }
