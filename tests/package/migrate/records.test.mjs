@@ -134,7 +134,9 @@ test('a random log that is interrupted again and again has each committed record
   const offsets = Array.from({ length: 12 }, (_, n) => (n > 0 ? start + random(committed.at(-1).offset - start) : 0))
   offsets.push(Number((await source.admin().fetchTopicOffsets(topic))[0].high))
   for (const [n, offset] of offsets.entries())
-    await source.admin().setOffsets({ groupId: `random-${n}`, topic, partitions: [{ partition: 0, offset }] })
+    await source
+      .admin()
+      .setOffsets({ groupId: `random-${n}`, topic, partitions: [{ partition: 0, offset: String(offset) }] })
   assert.equal((await migrate(options)).copied.records, 0)
   for (const [n, offset] of offsets.entries()) {
     const [found] = await offsetsOf(to, `random-${n}`, topic)
@@ -255,7 +257,9 @@ testMore('a topic that both clusters compact between two runs is caught up, veri
   await compacted(from, 8)
   const records = await recordsOf(from, topic)
   for (const { offset } of records)
-    await source.admin().setOffsets({ groupId: `at-${offset}`, topic, partitions: [{ partition: 0, offset }] })
+    await source
+      .admin()
+      .setOffsets({ groupId: `at-${offset}`, topic, partitions: [{ partition: 0, offset: String(offset) }] })
   assert.equal((await migrate(options)).copied.records, 4)
   for (const keys of ['ca', 'i']) await send(keys)
   await compacted(from, 9)
