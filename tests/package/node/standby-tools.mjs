@@ -1,5 +1,6 @@
 // What the tests of standby queue servers share, with tabmq and with Apache Kafka.
 import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
 import amqplib from 'amqplib'
 import { tabmq, until } from '../../support/node.mjs'
 
@@ -36,7 +37,7 @@ export async function killRepeatedly(t, { options, kills, seed }) {
   /** @type {Set<string>} */ const delivered = new Set()
   /** @type {number[]} */ const takeoversMs = []
   const servers = [await server(t, ...options, '--standby')]
-  let [published, deliveries, killedAt] = [0, 0, 0]
+  let [published, deliveries, killedAt, refusals] = [0, 0, 0, 0]
 
   /** Works until the connection closes. @param {Server} active @param {number} count the confirms before the kill */
   async function work(active, count) {
@@ -66,6 +67,12 @@ export async function killRepeatedly(t, { options, kills, seed }) {
     return { connection, closed }
   }
 
+  /** A server that was just replaced may refuse a connection. @param {Error} error */
+  async function unlessPersistent(error) {
+    if (++refusals > 200) throw error
+    return sleep(50, undefined)
+  }
+
   async function findActive() {
     await until('a server is active', () => servers.some((one) => one.isActive()))
     if (killedAt) takeoversMs.push(Math.round(performance.now() - killedAt))
@@ -77,13 +84,18 @@ export async function killRepeatedly(t, { options, kills, seed }) {
   while (servers.filter((one) => one.child.killed).length < kills) {
     if (servers.filter((one) => !one.child.killed).length < 2) servers.push(await server(t, ...options, '--standby'))
     // On a starved machine a server can lose its session. Its connection then closes too, and the round is repeated.
-    const round = await work(await findActive(), 1 + random(600)).catch(() => undefined)
+    const round = await work(await findActive(), 1 + random(600)).catch(unlessPersistent)
     await round?.closed
     await findActive()
   }
-  const { connection } = await work(await findActive(), 0)
-  await until('each confirmed message is delivered', () => [...confirmed].every((text) => delivered.has(text)))
-  await connection.close().catch(() => {})
+  const isComplete = () => [...confirmed].every((text) => delivered.has(text))
+  while (!isComplete()) {
+    const round = await work(await findActive(), 0).catch(unlessPersistent)
+    let isOpen = round !== undefined
+    round?.closed.then(() => (isOpen = false))
+    await until('each confirmed message is delivered', () => isComplete() || !isOpen)
+    await round?.connection.close().catch(() => {})
+  }
   assert.ok(confirmed.size >= kills)
   assert.deepEqual(
     servers.map(({ child }) => child.exitCode).filter((code) => code !== null),

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { pathToFileURL } from 'node:url'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { defer, freePorts, fromRoot, open, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
@@ -21,6 +22,8 @@ async function journalOf(t, config = {}) {
   const quick = { 'group.min.session.timeout.ms': 500, 'group.initial.rebalance.delay.ms': 0 }
   const cluster = await open(t, { brokers: 1, config: { ...quick, ...config } })
   const [journal] = await cluster.listen()
+  // A server waits only 5 s for the coordinators' topic.
+  await cluster.kafka().admin().describeGroups(['tabmq-queues'])
   return {
     cluster,
     journal,
@@ -30,7 +33,7 @@ async function journalOf(t, config = {}) {
 
 /** @param {TestContext} t @param {import('../../../www/sdk/amqp.js').JournalOptions} options */
 async function queuesOn(t, options) {
-  const queues = await openQueues({ standby: false, sessionTimeout: 60_000, ...options })
+  const queues = await openQueues({ sessionTimeout: 60_000, ...options })
   defer(t, () => queues.close())
   return queues
 }
@@ -105,7 +108,7 @@ testMore('a command that fails to start leaves the running one alone', async (t)
   ]
   for (const [flags, code, sentence] of failures) {
     const second = await server(t, '--journal', journal, ...flags)
-    assert.deepEqual([(await second.closed)[0], second.printed.out], [code, ''], second.printed.err)
+    assert.deepEqual([(await second.closed)[0], second.activations()], [code, 0], second.printed.err)
     assert.match(second.printed.err, sentence)
     await publish(channel, 'orders', [flags.join(' ')])
   }
@@ -130,7 +133,7 @@ test('openQueues with standby waits, takes over, and waits again', async (t) => 
   await until('the standby runs', () => second.state === 'running')
   await publish(await channelOf(t, second), 'orders', ['one'])
   const third = await queuesOn(t, { journal })
-  await until('it waits again', () => second.state === 'standby')
+  await until('it waits again', () => String(second.state) === 'standby')
   assert.deepEqual(
     states.filter((state) => state !== 'loading'),
     ['running', 'standby'],
@@ -141,7 +144,7 @@ test('openQueues with standby waits, takes over, and waits again', async (t) => 
 testMore('a standby takes over from a process whose main thread hangs', async (t) => {
   const { journal } = await journalOf(t)
   const program = `
-    import { openQueues } from ${JSON.stringify(String(new URL(`file://${fromRoot('dist/sdk/amqp.node.js')}`)))}
+    import { openQueues } from ${JSON.stringify(pathToFileURL(fromRoot('dist/sdk/amqp.node.js')))}
     import { writeSync } from 'node:fs'
     await openQueues({ journal: '${journal}', sessionTimeout: 500 })
     writeSync(1, 'ready')

@@ -71,6 +71,11 @@ Two commands connect a page with the world outside it; add --help to each:
     npx tabmq attach   lets clients on this machine reach a cluster that runs in a page
     npx tabmq pipe     lets a page reach a Kafka cluster
 
+To move to a real cluster:
+
+    npx tabmq migrate SOURCE --to HOST:PORT
+                       moves topics, offsets and queues to Apache Kafka or RabbitMQ
+
 If a data folder does not open:
 
     npx tabmq salvage DIR OUT.zip
