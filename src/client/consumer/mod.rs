@@ -201,7 +201,7 @@ impl Consumer {
 
     /// The error that the consumer is retrying, for a host whose wait for the first assignment has timed out.
     pub fn last_error(&self) -> Option<ErrorCode> {
-        self.net.last_error()
+        self.net.last_error().or(self.net.metadata_error())
     }
 
     fn crash(&mut self, error: ClientError) {

@@ -233,12 +233,15 @@ impl Net {
         self.errors.unsupported.get(&api).cloned().unwrap_or_else(|| lack(api))
     }
 
-    /// The error that the client still retries, of a request other than Produce and Fetch, or in the metadata.
+    /// The error that the client still retries, of a request other than Produce, Fetch and Metadata.
     pub(crate) fn last_error(&self) -> Option<ErrorCode> {
-        self.errors.retried.map(|(_, error)| error).or_else(|| {
-            let mut topics = self.wanted.iter().filter_map(|topic| self.topics.get(topic));
-            topics.find_map(|topic| topic.error.or(topic.partitions.values().find_map(|one| one.error)))
-        })
+        self.errors.retried.map(|(_, error)| error)
+    }
+
+    /// The first error in the metadata of the wanted topics.
+    pub(crate) fn metadata_error(&self) -> Option<ErrorCode> {
+        let mut topics = self.wanted.iter().filter_map(|topic| self.topics.get(topic));
+        topics.find_map(|topic| topic.error.or(topic.partitions.values().find_map(|one| one.error)))
     }
 
     /// Asks a broker for the cluster's features again. A broker that has just started may not have known them.

@@ -168,7 +168,7 @@ impl ShareConsumer {
 
     /// See `Consumer::last_error`.
     pub fn last_error(&self) -> Option<ErrorCode> {
-        self.net.last_error()
+        self.net.last_error().or(self.net.metadata_error())
     }
 
     fn crash(&mut self, error: ClientError) {
