@@ -179,6 +179,19 @@ impl Channel {
         Ok(())
     }
 
+    /// Takes an `Output::Failed`. The topic of a stream may have been refused, so a waiting declare-ok and all later replies
+    /// give way to the exception.
+    pub fn failed(&mut self, exception: Exception, context: &mut Context) -> Result<(), Exception> {
+        let is_declare = |reply: &Reply| matches!(reply, Reply::Send(Some(Method::QueueDeclareOk { .. })));
+        for reply in self.replies.iter_mut().skip_while(|reply| !is_declare(reply)) {
+            match reply {
+                Reply::Send(method) | Reply::Cancelled(_, method) => *method = None,
+                Reply::Handle(_) => *reply = Reply::Send(None),
+            }
+        }
+        self.catch(Err(exception), context)
+    }
+
     /// Takes an `Output::Delivery`.
     pub fn deliver(&mut self, delivery: &Delivery, outbox: &mut Outbox) {
         let Some(consumer) = delivery.consumer else {

@@ -168,7 +168,7 @@ impl Connection {
                 Output::Confirm { ticket, accepted, .. } => channel.confirm(ticket, accepted, context),
                 Output::Barrier(_) => channel.barrier(context)?,
                 Output::Cancelled(_, id) => channel.cancelled(id, self.understands_cancel, context),
-                Output::Failed(_, error) => channel.catch(Err(error.into()), context)?,
+                Output::Failed(_, error) => channel.failed(error.into(), context)?,
                 Output::Evicted { .. } => {}
             }
             Ok(())

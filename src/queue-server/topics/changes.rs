@@ -176,6 +176,8 @@ impl Changes {
                 Some((_, Change::Delete)) => {
                     let body = DeleteTopicsRequest::default()
                         .with_topics(vec![DeleteTopicState::default().with_name(Some(wire_topic(name)))])
+                        // Before version 6.
+                        .with_topic_names(vec![wire_topic(name)])
                         .with_timeout_ms(REQUEST_TIMEOUT.as_millis() as i32);
                     net.send_to_any(now, body.into(), 6, 2 * REQUEST_TIMEOUT)
                 }
