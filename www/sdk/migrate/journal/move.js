@@ -9,7 +9,7 @@
 import { journalFence, journalMarker, queuePositionRecord } from '../../tabmq.js'
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
-import { topicIdOf } from '../../kafka/index.js'
+import { askAllUntil, topicIdOf } from '../../kafka/index.js'
 import { mapWithAdmins, withAdmin } from '../admins.js'
 import { readingsOf } from './queues.js'
 import { tooBusy } from './reader.js'
@@ -17,8 +17,6 @@ import { checkTopic } from './topic.js'
 
 /** The most states of a live source that are tried. */
 const ROUNDS_MAX = 20
-/** After this many of the source's offsets, a run looks whether it still has the journal. */
-const STEP_OFFSETS = 50_000
 const RECORDS_AT_ONCE = 5000
 const AGAIN = `Delete the topic ${JOURNAL_TOPIC} on the target, and run the migration again`
 
@@ -115,26 +113,22 @@ export class JournalMove {
 
   /** @param {import('../step.js').Watching['onProgress']} onProgress */
   async #copy(onProgress) {
-    const { context, from, to, copy } = this.#parts
+    const { from, to, copy } = this.#parts
     const first = Math.max(copy.next ?? 0, from.start)
-    const tell = (/** @type {number} */ offset) =>
-      onProgress({ name: JOURNAL_TOPIC, done: Math.min(offset, from.end) - first, of: from.end - first })
-    let next = first
+    /** @param {{ left: number }} progress */
+    const afterChunk = ({ left }) => {
+      const of = Math.max(0, from.end - first)
+      onProgress({ name: JOURNAL_TOPIC, done: Math.max(0, of - left), of })
+      return this.#readTarget()
+    }
+    await afterChunk({ left: Infinity })
     for (let round = 1; ; round++) {
-      await this.#readTarget()
-      tell(next)
-      while (next < from.end) {
-        const until = Math.min(from.end, Math.max(next, from.start) + STEP_OFFSETS)
-        await copy.run({ until, onProgress: ({ left }) => tell(until - left) })
-        next = until
-        await this.#readTarget()
-      }
+      await copy.run({ until: from.end, onProgress: afterChunk })
       const [{ missing }, { end }] = [to.difference(from), from]
       if (missing === 0) return
       if (round === ROUNDS_MAX) throw tooBusy('source')
       await from.read()
       if (from.end === end) throw differing(missing)
-      context.signal.throwIfAborted()
     }
   }
 
@@ -180,6 +174,9 @@ export class JournalMove {
 /** A policy may have left the topic with defaults that a server refuses. @param {import('../admins.js').Admin} admin @param {import('../../index.js').TopicSpec} spec */
 async function create(admin, spec) {
   await admin.createTopics({ topics: [spec] })
+  // A broker may not know it yet, or still have a deleted topic of this name.
+  const idOn = (/** @type {import('../admins.js').Admin} */ broker) => topicIdOf(broker, JOURNAL_TOPIC)
+  await askAllUntil(admin, idOn, (ids) => ids.every((id) => id && id === ids[0]))
   const { error } = await checkTopic(admin, 1)
   if (error) throw new KafkaJSNonRetriableError(error)
 }
