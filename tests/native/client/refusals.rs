@@ -9,7 +9,9 @@ use tabmq::protocol::error::wire_name;
 use tabmq::protocol::{ApiKey, ErrorCode, supported_versions};
 use tabmq::sim::clients::Handle;
 use tabmq::time::Duration;
-use tabmq::types::TopicName;
+use tabmq::types::{Offset, TopicName};
+use tabmq_client::{BatchCall, BatchClient, Bound, Writes};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
 use super::link::*;
 use super::rig::*;
@@ -97,6 +99,26 @@ fn transaction(release: Option<Release>) -> Program {
         let offsets = ProducerCall::SendOffsets { group, member: None, offsets };
         run.with(Producer::new(options_for(&run.name, LONG), 1), |rig, client| {
             let calls = [ProducerCall::Begin, one_record(), offsets, ProducerCall::End { commit: true }];
+            calls.into_iter().try_for_each(|call| rig.answer(client, call, SOON).map(drop))
+        })
+    })
+}
+
+/// The calls of `mirror`.
+fn copier(release: Option<Release>) -> Program {
+    Box::new(move |run| {
+        run.link.borrow_mut().release = release;
+        let topic = || TopicName::from(TOPIC);
+        let mut batch = BatchBuilder::new(BatchOptions::default());
+        batch.push(1, None, Some(b"copied"), &[]);
+        let calls = [
+            BatchCall::ListOffset { topic: topic(), partition: 0, bound: Bound::HighWatermark },
+            BatchCall::ReadCommitted { topic: topic(), partition: 0, offsets: Offset(0)..Offset(1) },
+            BatchCall::Init(Writes::InTransactions(LONG)),
+            BatchCall::Basic(CopierCall::Append { topic: topic(), partition: 0, batches: batch.build() }),
+            BatchCall::Commit { group: run.name.clone(), topic: topic(), offsets: vec![(0, Offset(1))] },
+        ];
+        run.with(BatchClient::new(client_options("copier"), LONG, Some(run.name.clone())), |rig, client| {
             calls.into_iter().try_for_each(|call| rig.answer(client, call, SOON).map(drop))
         })
     })
@@ -245,6 +267,8 @@ fn cases() -> Vec<Case> {
         case("groups", admin(group_calls), &[ConsumerGroupDescribe, ShareGroupDescribe], &[]),
         case("cluster", admin(cluster_calls), &[DescribeCluster], &[(FindCoordinator, 1)]),
         case("transaction", transaction(None), &[], &[(FindCoordinator, 1)]),
+        case("copier-transaction", copier(None), &[], &[(FindCoordinator, 1)]),
+        case("old-copier-transaction", copier(Some(Release::V3_9)), &[], &[(FindCoordinator, 1)]),
         case("old-transaction", transaction(Some(Release::V3_9)), &[], &[(FindCoordinator, 1)]),
     ]
 }
