@@ -1,8 +1,11 @@
 //! Servers that share a journal: standbys, and starts that fail.
 
+use bytes::Bytes;
 use tabmq_base::rng::Rng;
 use tabmq_base::time::Duration;
-use tabmq_queue_server::{Sharing, State};
+use tabmq_client::ProducerRecord;
+use tabmq_files::journal::Marker;
+use tabmq_queue_server::{JOURNAL_TOPIC, Sharing, State};
 use tabmq_queue_sim::methods::*;
 use tabmq_queue_sim::{Harness, Method, ServerId};
 
@@ -290,6 +293,26 @@ fn a_start_that_fails_leaves_the_busy_server_running() {
     assert_eq!(attempt(h, true, right, true), "Loading another queue server is active");
     assert_undisturbed(h, active, &[]);
     assert!(h.host.queues().unwrap().queue("shop", "a").is_none());
+}
+
+#[test]
+fn a_journal_that_is_newer_or_half_migrated_is_refused_before_the_fence() {
+    let mut h = cluster(11, 1, &[]);
+    let active = primary(&mut h);
+    publisher(&mut h);
+    let queue = h.records(JOURNAL_TOPIC, 0).into_iter().find(|it| it.key.as_ref().unwrap()[0] == 6).unwrap();
+    let newer = (queue.key.unwrap(), [&[99], &queue.value.unwrap()[1..]].concat(), "use a newer one");
+    let marker = (Bytes::copy_from_slice(&Marker::key("a")), Marker::value(0).to_vec(), "tabmq migrate");
+    for (key, value, sentence) in [newer, marker] {
+        let h = &mut h.clone();
+        let record = ProducerRecord { key: Some(key), value: Some(value.into()), ..Default::default() };
+        h.produce(JOURNAL_TOPIC, vec![record]).unwrap();
+        let end = journal_log(h).0.end;
+        for refused in [primary(h), standby(h)] {
+            assert!(matches!(h.state_of(refused), State::Failed(reason) if reason.contains(sentence)));
+        }
+        assert_eq!((journal_log(h).0.end, h.state_of(active)), (end, State::Running));
+    }
 }
 
 #[test]
