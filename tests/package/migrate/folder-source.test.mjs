@@ -13,7 +13,10 @@ import { TMPDIR, inProcess, openOne, stateOf, temporaryFolders, valuesIn } from 
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-/** A closed folder with the topic `orders`. @param {TestContext} t @param {string[]} values one batch each */
+/**
+ * A closed folder with the topic `orders`.
+ * @param {TestContext} t @param {string[]} values one batch each @param {{ dataDir?: string, clusterId?: string }} [options]
+ */
 async function folderWith(t, values, { dataDir = scratch(t), ...options } = {}) {
   const cluster = await openOne(t, { dataDir, topics: ['orders:1'], ...options })
   const producer = cluster.kafka().producer()

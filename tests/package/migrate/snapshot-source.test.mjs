@@ -40,8 +40,14 @@ test('a snapshot is the same source as bytes, as a file and packed again, and on
   assert.equal((await migrate({ from: await cluster.snapshot(), to })).copied.records, 1)
   // The next snapshot lacks the first records, so it has other offsets.
   await sendTo(cluster.kafka().producer(), 'orders', 'fourth', 'fifth')
-  await cluster.kafka().admin().deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '2' }] })
-  await assert.rejects(migrate({ from: await cluster.snapshot(), to }), ({ plan }) => plan?.conflicts[0].name === 'orders')
+  await cluster
+    .kafka()
+    .admin()
+    .deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '2' }] })
+  await assert.rejects(
+    migrate({ from: await cluster.snapshot(), to }),
+    ({ plan }) => plan?.conflicts[0].name === 'orders',
+  )
   assert.deepEqual([await valuesIn(to, 'orders'), temporaryFolders()], [['first', 'second', 'third'], []])
 })
 
