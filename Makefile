@@ -32,7 +32,7 @@ release-check:  ## what CI leaves out: the quick build, Next and Angular, old re
 	@scripts/test.sh release-check
 
 compare: build  ## real clients with tabmq, and with Apache Kafka, RabbitMQ and ActiveMQ (minutes; needs Java, Go, Python and micromamba)
-	@node --test --test-concurrency=1 --test-reporter=spec $(patsubst %,tests/clients/%/compare.mjs,kafka/beside-kafka kafka/logins rabbitmq rabbitmq/journal rabbitmq/stomp rabbitmq/suites activemq)
+	@node --test --test-concurrency=1 --test-reporter=spec $(wildcard tests/clients/*/compare.mjs tests/clients/*/*/compare.mjs)
 
 sim:            ## simulate one cluster and print what happened: make sim SEED=17; or a run of the Lab: make sim RUN=run.json
 ifdef RUN

@@ -49,6 +49,7 @@ function sourceNames(root) {
     'cluster-flags': 'tabmq',
     attach: 'tabmq attach',
     pipe: 'tabmq pipe',
+    'migrate-flags': 'tabmq migrate',
     arguments: 'tabmq attach|pipe',
   })
   const kinds = {
