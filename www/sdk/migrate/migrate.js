@@ -84,6 +84,7 @@ class Migration {
   /** @param {Source} source @returns {Promise<import('../index.js').MigrationReport>} */
   async #move(source) {
     const { dryRun, allowLoss, onPlan } = this.#options
+    this.#options.onProgress?.({ phase: 'opening', step: 'source', name: 'making the plan', done: 0, of: 0 })
     const replicationFactor = await this.#plan(source)
     await source.check()
     /** @returns {Plan} */
@@ -143,7 +144,7 @@ class Migration {
       groups = await planGroups({ ...context, target, topics })
     } else
       for (const name of [...names, ...others].sort())
-        this.#leaveOut('topic', name, 'stays behind, because there is no Kafka target')
+        this.#leaveOut('topic', name, 'stays behind as a topic, because there is no Kafka target')
 
     if (options.queues && options.rabbitmq)
       this.#steps.set('queues', await planRabbitmq({ ...context, target: options.rabbitmq, topics }))

@@ -13,6 +13,23 @@ export const [TYPE, BEFORE, AFTER] = ['type', 'before.max.ms', 'after.max.ms'].m
 const ANY_TIMESTAMP = { [TYPE]: 'CreateTime', [BEFORE]: FOREVER, [AFTER]: FOREVER }
 /** With these a topic keeps every record until it is verified, and accepts records without a key. */
 const KEEP_ALL = { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' }
+/** The values that Apache Kafka has unless somebody changes them. @type {Configs} */
+export const KAFKA_DEFAULTS = {
+  'cleanup.policy': 'delete',
+  'compression.type': 'producer',
+  'delete.retention.ms': '86400000',
+  'flush.messages': FOREVER,
+  'flush.ms': FOREVER,
+  'max.compaction.lag.ms': FOREVER,
+  'min.cleanable.dirty.ratio': '0.5',
+  'min.compaction.lag.ms': '0',
+  'retention.bytes': '-1',
+  'segment.ms': '604800000',
+  'unclean.leader.election.enable': 'false',
+  [TYPE]: 'CreateTime',
+  [BEFORE]: FOREVER,
+  [AFTER]: '3600000',
+}
 /** The marks: the migration has created the topic, or has only changed the timestamp configs of an existing one. */
 export const [CREATED, CHANGED] = ['9223372036854775806', '9223372036854775805']
 /** @type {Record<string, Configs | undefined>} */

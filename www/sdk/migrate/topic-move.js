@@ -11,6 +11,7 @@ import {
   BEFORE,
   CHANGED,
   CREATED,
+  KAFKA_DEFAULTS,
   TYPE,
   cleansBy,
   differing,
@@ -24,8 +25,6 @@ import {
 } from './topic-configs.js'
 
 const DENIED = ['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED']
-/** @type {Configs} */
-const KAFKA_DEFAULTS = { 'cleanup.policy': 'delete', 'retention.bytes': '-1', [TYPE]: 'CreateTime' }
 const MIN_ISR = 'min.insync.replicas'
 const MESSAGE_BYTES = 'max.message.bytes'
 
@@ -219,7 +218,14 @@ export class TopicMove {
         configs,
       })
       if (!accepted) return false
-      for (const refusal of accepted.refused) await this.#reportRefusal(refusal, accepted.spec.configs)
+      // `prepare` checks the target's values of these before the topic gets a record.
+      const usual = accepted.refused.filter(({ name, value }) => value === KAFKA_DEFAULTS[name])
+      for (const refusal of accepted.refused)
+        if (!usual.includes(refusal)) await this.#reportRefusal(refusal, accepted.spec.configs)
+      if (usual.length > 0)
+        this.#leaveOut(
+          `the target uses its own defaults for ${usual.map(({ name }) => name).join(', ')} (${usual[0].reason})`,
+        )
       await this.#planConfigs(admin, accepted.spec, picked(accepted.spec.configs, Object.keys(timestamps)))
     } catch (error) {
       if (error.retriable !== false) throw error
@@ -237,8 +243,7 @@ export class TopicMove {
     const { all } = this.#sourceConfigs
     // Retention does not apply to a topic that is only compacted.
     const isEssential = ESSENTIAL.includes(name) && (!name.startsWith('retention.') || cleansBy(all, 'delete'))
-    // The target's default is probably Kafka's. `prepare` checks that before it gets a record.
-    if (isEssential && value !== KAFKA_DEFAULTS[name])
+    if (isEssential)
       return this.#loss(
         `the target refuses ${name}=${value} (${reason}), and its default may lose records. Create the topic there with the closest value`,
       )

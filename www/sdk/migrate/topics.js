@@ -82,6 +82,7 @@ export async function planTopics(context, names) {
         },
       },
       async run({ onProgress }) {
+        onProgress({ done: 0, of: all.reduce((sum, { left }) => sum + left, 0) })
         await target.create(all.flatMap(({ spec }) => spec ?? []))
         await mapWithAdmins(context, all, (move, admins) => move.prepare(admins))
         await forEachTopic(
