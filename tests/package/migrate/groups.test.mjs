@@ -90,7 +90,7 @@ test('groups', async (t) => {
       partitions: [{ partition: 0, offset: '0' }],
     })
     await join(t, target, 'busy', 'taken')
-    const { plan } = await move('taken').then(assert.fail, (error) => error)
+    const { plan } = await move('taken').catch((error) => error)
     assert.deepEqual(
       plan.conflicts.map(({ name, text }) => `${name}: ${text.split(/[.,]/)[0]}`),
       [

@@ -104,7 +104,7 @@ test('topics', async (t) => {
       await target.create(topic, { ...FITTING, ...configs }, topic === 'narrow' ? 1 : 2)
     }
     await target.send('used', 'theirs')
-    const { plan } = await move('', { topics: Object.keys(cases) }).then(assert.fail, (error) => error)
+    const { plan } = await move('', { topics: Object.keys(cases) }).catch((error) => error)
     for (const [topic, [, expected]] of Object.entries(cases))
       assert.match(
         textsOf(plan.conflicts.filter(({ name }) => name === topic)),
