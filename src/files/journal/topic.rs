@@ -60,15 +60,15 @@ pub fn check_topic(
             ));
         }
     }
+    let mut warnings = Vec::new();
     for name in ["max.message.bytes", "segment.bytes"] {
         let value = config(name).and_then(|value| value.parse::<u64>().ok());
         if let Some(value) = value.filter(|value| *value < BATCH_BYTES_MAX) {
-            return Err(format!(
-                "The topic {TOPIC} has {name}={value}, but the queue server writes batches of up to {BATCH_BYTES_MAX} bytes. Set it to at least that."
+            warnings.push(format!(
+                "the topic {TOPIC} has {name}={value}, so the queue server fails when it writes a larger batch. Set it to at least {BATCH_BYTES_MAX}"
             ));
         }
     }
-    let mut warnings = Vec::new();
     if partitions > 1 {
         warnings.push(format!(
             "the topic {TOPIC} has {partitions} partitions, but the queue server uses only the first"
@@ -98,8 +98,8 @@ mod tests {
                 "Err(\"The topic __queues has retention.ms=1000",
             ),
             (1, "cleanup.policy=delete retention.bytes=9", "Err(\"The topic __queues has retention.bytes=9"),
-            (1, "max.message.bytes=262144", "Err(\"The topic __queues has max.message.bytes=262144"),
-            (1, "segment.bytes=1024", "Err(\"The topic __queues has segment.bytes=1024"),
+            (1, "max.message.bytes=262144", "Ok([\"the topic __queues has max.message.bytes=262144"),
+            (1, "segment.bytes=1024", "Ok([\"the topic __queues has segment.bytes=1024"),
             (6, "", "Ok([\"the topic __queues has 6 partitions"),
             (1, "unclean.leader.election.enable=true", "Ok([\"the topic __queues has unclean"),
         ] {

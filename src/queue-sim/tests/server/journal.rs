@@ -37,14 +37,13 @@ fn a_journal_with_retention_is_refused() {
 }
 
 #[test]
-fn a_journal_that_takes_only_small_batches_is_refused() {
+fn a_journal_that_takes_only_small_batches_gets_a_warning() {
     let mut h = Harness::without_server(1, 1, &[]);
     create_topic(&mut h, JOURNAL_TOPIC, 1, &[("cleanup.policy", "compact"), ("max.message.bytes", "262144")]);
     let server = h.start_server();
-    assert!(
-        matches!(h.state_of(server), State::Failed(reason) if reason.contains("max.message.bytes=262144"))
-    );
-    assert!(h.records(JOURNAL_TOPIC, 0).is_empty());
+    assert_eq!(h.state_of(server), State::Running);
+    let mut server = h.host.server(server).unwrap().clone();
+    assert!(server.pop_warning().unwrap().contains("max.message.bytes=262144"));
 }
 
 #[test]
