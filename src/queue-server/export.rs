@@ -9,6 +9,7 @@
 
 use bytes::{BufMut, Bytes};
 use tabmq_base::time::Instant;
+use tabmq_files::journal::Marker;
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::decode_records;
 use tabmq_queues::codec::{write_long, write_properties, write_short, write_sized};
@@ -26,15 +27,24 @@ const HAS_OPENWIRE_BODY: u8 = 8;
 const EXPIRATION_MS_MAX: u64 = 315_360_000_000;
 
 /// Loads the records from the offset `from` on that these batches of the journal have. Returns the offset after them.
-pub fn load_batches(export: &mut Export, bytes: &Bytes, from: i64) -> Result<i64, String> {
+/// `markers` has the keys of the migrations into this journal that have not ended.
+pub fn load_batches(
+    export: &mut Export,
+    markers: &mut Vec<Bytes>,
+    bytes: &Bytes,
+    from: i64,
+) -> Result<i64, String> {
     let mut next = from;
     for (header, range) in batches(bytes).flatten() {
         let damaged = |error| format!("the batch at offset {} is damaged: {error}", header.base_offset.0);
         let records = decode_records(&bytes.slice(range)).map_err(damaged)?;
         for one in records.into_iter().filter(|one| one.offset.0 >= next && !header.is_control()) {
             let record = Record { key: one.key.unwrap_or_default(), value: one.value };
-            // Fences count as foreign too.
-            if !record.is_foreign() {
+            if Marker::source_in(&record.key).is_some() {
+                markers.retain(|key| *key != record.key);
+                markers.extend(record.value.map(|_| record.key));
+            } else if !record.is_foreign() {
+                // Fences count as foreign too.
                 export.load(record).map_err(|why| format!("at offset {}, {}", one.offset.0, why.0))?;
             }
         }

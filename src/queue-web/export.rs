@@ -20,7 +20,10 @@ extern "C" {
 /// A journal that is only read. Ids and offsets are doubles, which are exact here. Errors are thrown as strings.
 #[wasm_bindgen]
 #[derive(Default)]
-pub struct JournalExport(Export);
+pub struct JournalExport {
+    export: Export,
+    markers: Vec<Bytes>,
+}
 
 #[wasm_bindgen]
 impl JournalExport {
@@ -32,33 +35,37 @@ impl JournalExport {
 
     /// Takes the next batches, and returns the offset after them.
     pub fn load(&mut self, batches: Vec<u8>, from: f64) -> Result<f64, String> {
-        load_batches(&mut self.0, &batches.into(), from as i64).map(|next| next as f64)
+        load_batches(&mut self.export, &mut self.markers, &batches.into(), from as i64)
+            .map(|next| next as f64)
     }
 
     /// Ends loading, and returns what was made in place of lost definitions.
     pub fn loaded(&mut self) -> Result<Vec<String>, String> {
-        self.0.loaded().map_err(|why| why.0)
+        if !self.markers.is_empty() {
+            return Err("a migration into it has not finished. Run that one again first".into());
+        }
+        self.export.loaded().map_err(|why| why.0)
     }
 
     /// The bytes to append to the scratch file.
     #[wasm_bindgen(js_name = takeUnwritten)]
     pub fn take_unwritten(&mut self) -> Vec<u8> {
-        self.0.take_unwritten()
+        self.export.take_unwritten()
     }
 
     /// All definitions, as JSON.
     pub fn definitions(&self) -> String {
-        tabmq_management::exported_definitions(&self.0)
+        tabmq_management::exported_definitions(&self.export)
     }
 
     /// True if the journal has this message in this queue.
     pub fn has(&self, queue: f64, id: f64) -> bool {
-        self.0.has(queue as u64, MessageId(id as u64))
+        self.export.has(queue as u64, MessageId(id as u64))
     }
 
     /// Adds the messages that a running server's management API has shown.
     pub fn add(&mut self, queue: f64, response: &str) -> Result<(), String> {
-        tabmq_management::add_messages(&mut self.0, queue as u64, response)
+        tabmq_management::add_messages(&mut self.export, queue as u64, response)
     }
 
     /// The next messages of a queue from an id on, packed.
@@ -73,7 +80,7 @@ impl JournalExport {
     ) -> Result<Vec<u8>, String> {
         let mut read = |at, length| Bytes::from(file.read(at as f64, length).unwrap_or_default());
         let messages =
-            self.0.messages(queue as u64, MessageId(from as u64), &mut read).map_err(|why| why.0)?;
+            self.export.messages(queue as u64, MessageId(from as u64), &mut read).map_err(|why| why.0)?;
         Ok(pack_messages(messages, is_delayed, Instant(now as u64), user.as_deref()))
     }
 

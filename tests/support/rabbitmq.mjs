@@ -42,9 +42,9 @@ export async function startRabbitMq(ports, { stomp = false } = {}) {
     managementUrl: `http://127.0.0.1:${managementPort}`,
     ...(stomp && { stompUrl: `stomp://127.0.0.1:${stompPort}`, stompWsUrl: `ws://127.0.0.1:${stompWsPort}/ws` }),
     /** Kills it, and starts it with its data. */
-    async crash() {
+    async crash(afterMs = 2000) {
       // RabbitMQ saves the list of its quorum queues on a timer, and tells nobody.
-      await new Promise((resolve) => setTimeout(resolve, 2000))
+      await new Promise((resolve) => setTimeout(resolve, afterMs))
       await kill()
       await start()
     },

@@ -7,6 +7,7 @@ mod consumers;
 mod dead_letters;
 mod definitions;
 mod exchange_types;
+mod export;
 mod harness;
 mod journal;
 mod loading_gives_the_durable_state;

@@ -2,6 +2,7 @@
 // and compare.mjs with RabbitMQ.
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
+import { createConnection } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { publishAll } from '../../../../www/sdk/node/migrate/rabbitmq/publisher.js'
@@ -87,7 +88,7 @@ export const MAIN = {
 /** @type {Record<string, Case>} */
 export const MORE = {
   async 'messages keep their properties byte for byte, their priority and their remaining time'(t, target) {
-    const { source, move, connect } = await setUp(t, target, 'exact')
+    const { source, api, move, connect } = await setUp(t, target, 'exact')
     const { client } = source
     const hex = (/** @type {string} */ text) => Buffer.from(text.replaceAll(' ', ''), 'hex')
     // In the order of their names, as RabbitMQ delivers them: an array with a table, bytes, a decimal, a float, the
@@ -154,6 +155,12 @@ export const MORE = {
     )
     assert.deepEqual(bodies(await moved.take('waiting', 1)), ['head'])
     assert.deepEqual(bodies(await moved.take('expired', 1)), ['overdue'])
+
+    await api('PUT', 'users/exact-mover', { password: 'secret', tags: 'impersonator' })
+    await api('PUT', 'permissions/exact/exact-mover', ALL)
+    await client.send('', 'brief', ['signed'], { userId: 'guest' })
+    await move({ to: urlOf(target, 'exact', 'exact-mover:secret'), managementUrl: 'none' })
+    assert.equal((await moved.take('brief'))[0].properties.userId, 'guest')
   },
 
   async 'users, policies, virtual hosts and shovels move, and nothing that differs is overwritten'(t, target) {
@@ -305,23 +312,54 @@ export const MORE = {
       await (isCommitted ? transaction.commit() : transaction.abort())
     }
     // The limit keeps the other records in the topic.
-    const small = { pattern: '^work$', definition: { 'max-length': 4, overflow: 'reject-publish' } }
+    const small = { pattern: '^work$', definition: { 'max-length': 16, overflow: 'reject-publish' } }
     await source.api('PUT', 'policies/%2F/small', small)
     await client.assertQueue('work', { arguments: { 'x-kafka-topic': 'jobs' } })
-    assert.deepEqual(bodies(await client.take('work', 2)), ['0', '1'])
-    await until('the queue is full again', async () => (await client.count('work')) === 4)
+    await until('the queue is full', async () => (await client.count('work')) === 16)
+    for (const text of ['0', '1']) assert.equal(String(Object(await client.get('work', { noAck: true })).content), text)
+    await until('the queue is full again', async () => (await client.count('work')) === 16)
+    await client.close()
     const from = await cluster.snapshot()
 
-    await assert.rejects(move({ from }), /'work': has 14 messages beyond its length limit/)
-    await move({ from, allowLoss: true })
+    const { leftOut } = await move({ from, allowLoss: true })
+    assertListed(leftOut, 'work', /has 2 messages beyond its length limit/)
     const moved = await connect()
     const events = await moved.take('events', 20, FROM_START)
     assert.deepEqual([bodies(events), events[0].properties.headers?.n], [numbers(0, 20), 7])
-    assert.deepEqual(bodies(await moved.take('work')), numbers(2, 6))
-    await move({ from, allowLoss: true })
-    assert.deepEqual(bodies(await moved.take('work')), numbers(6, 10))
-    const last = await move({ from, allowLoss: true })
-    assert.deepEqual([last.copied.messages, bodies(await moved.take('work'))], [4, numbers(20, 24)])
+    assert.deepEqual(bodies(await moved.take('work')), [...numbers(2, 10), ...numbers(20, 28)])
+    assert.equal((await move({ from })).copied.messages, 2)
+    assert.deepEqual(bodies(await moved.take('work')), numbers(28, 30))
+  },
+
+  async 'what RabbitMQ lacks of JMS is listed, and so are messages that are too large'(t, target) {
+    const { source, move, connect } = await setUp(t, target, 'jms')
+    const { hostname, port } = new URL(String(source.listening.stompUrl))
+    const socket = createConnection(Number(port), hostname)
+    defer(t, () => socket.destroy())
+    let answers = ''
+    socket.on('data', (bytes) => (answers += bytes))
+    const frames = [
+      'CONNECT\naccept-version:1.2\nclient-id:shop\n\n',
+      'SUBSCRIBE\nid:1\ndestination:/topic/news\nactivemq.subscriptionName:big\nselector:size > 1\n\n',
+      'SEND\ndestination:/queue/jobs\npersistent:true\nCC:boss\n\nsmall',
+      `SEND\ndestination:/queue/jobs\npersistent:true\nAMQ_SCHEDULED_DELAY:3600000\n\nlater`,
+      'DISCONNECT\nreceipt:end\n\n',
+    ]
+    socket.write(frames.map((frame) => `${frame}\0`).join(''))
+    await until('all frames are answered', () => answers.includes('receipt-id:end'))
+    await source.client.assertQueue('wide', STREAM)
+    const messages = [{ value: 'fits' }, { value: 'wide', headers: { a: 'x'.repeat(140_000) } }]
+    await source.cluster.kafka().producer().send({ topic: 'wide', messages })
+
+    const { leftOut } = await move({ allowLoss: true })
+    const losses = leftOut.filter(({ losesMessages }) => losesMessages)
+    assert.deepEqual(named(losses), ['exchange ActiveMQ.Scheduler', 'queue wide'])
+    const subscription = leftOut.find(({ text }) => /durable JMS subscription/.test(text))
+    assertListed(leftOut, String(subscription?.name), /ignores its JMS selector/)
+    const moved = await connect()
+    const [job, ...others] = await moved.take('jobs')
+    assert.deepEqual([String(job.content), job.properties.headers?.['x-original-CC'], others], ['small', 'boss', []])
+    assert.deepEqual(bodies(await moved.take('wide', 1, FROM_START)), ['fits'])
   },
 
   async "a running source's transient messages are reported, or moved with its management API"(t, target) {
@@ -402,7 +440,7 @@ export const MORE = {
     await assert.rejects(move(), /its progress .* is gone/)
   },
 
-  async 'a second run at the same time is refused, and an exchange in use delivers to no other queue'(t, target) {
+  async 'a second run is refused, a bound exchange delivers to no other queue, and a return is reported'(t, target) {
     const { source, move, createVhost } = await setUp(t, target, 'twice')
     await declareShop(source.client)
     await source.client.send('shop', 'order.new', ['order'])
@@ -415,6 +453,14 @@ export const MORE = {
     await move({ onPlan: () => assert.rejects(move(), /another migration is running/) })
     assert.deepEqual(envelopes(await moved.take('orders')), ['tabmq.migrate order.new order'])
     assert.deepEqual(envelopes(await moved.take('audit')), ['tabmq.migrate order.new order', 'shop login login'])
+
+    await source.client.send('shop', 'login', ['again'])
+    await assert.rejects(
+      move({ onPlan: () => moved.unbindQueue('audit', 'shop', '#') }),
+      /returned a message .*NO_ROUTE/,
+    )
+    await move()
+    assert.deepEqual(envelopes(await moved.take('audit')), ['tabmq.migrate login again'])
   },
 
   async 'a target that blocks publishers is reported'(t, target) {

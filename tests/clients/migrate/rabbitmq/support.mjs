@@ -78,7 +78,7 @@ export async function clientOf(t, url) {
 export async function openSource(t, options = {}) {
   const cluster = await createCluster({ brokers: 1, profile: 'lab', ...options })
   defer(t, () => cluster.close())
-  const listening = await cluster.listen({ amqpPort: 0, managementPort: 0 })
+  const listening = await cluster.listen({ amqpPort: 0, managementPort: 0, stompPort: 0 })
   const broker = { amqpUrl: String(listening.amqpUrl), managementUrl: String(listening.managementUrl) }
   return { ...broker, cluster, listening, api: apiOf(broker), client: await clientOf(t, broker.amqpUrl) }
 }

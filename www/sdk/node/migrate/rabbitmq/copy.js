@@ -82,7 +82,7 @@ export async function copy(messages, destination, { connection, progress }, firs
     )
     const refused = returned ? 0 : window.findIndex((_, at) => !accepted[2 * at])
     if (refused >= 0) {
-      const held = await destination.measure(0, 0).catch(() => state.held)
+      const held = await destination.measure(state.held + refused, 0).catch(() => state.held)
       await progress.save(key, { ...after(state, places.slice(0, refused)), held })
       throw new KafkaJSNonRetriableError(
         returned

@@ -114,7 +114,7 @@ export class Progress {
     return { accepted, returned: /** @type {string | undefined} */ (this.#returned) }
   }
 
-  async end() {
+  async deleteReceipts() {
     await this.#connection.ask((channel) => channel.deleteQueue(RECEIPTS))
   }
 

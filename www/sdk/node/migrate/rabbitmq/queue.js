@@ -136,7 +136,7 @@ export class QueueMove {
       exchangeOf: this.#router(this.isLate),
       isMandatory: true,
       measure: async (wanted, firstExpiry) => {
-        if (this.#isStream) return wanted || this.state.held
+        if (this.#isStream) return wanted
         this.#firstExpiry = Math.min(this.#firstExpiry, firstExpiry, began + this.#limits.ttl)
         return this.#measure(session, wanted, LAG_MS.queue)
       },

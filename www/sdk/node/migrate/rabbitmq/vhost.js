@@ -150,8 +150,8 @@ export class VhostMove {
     const { progress } = this.#session
     for (const { key, state } of this.#moves) progress.queues.set(key, { ...state, bound: undefined, isFinished: true })
     progress.done.delete(MAKES_DEAD_LETTERS)
+    await progress.deleteReceipts()
     await this.remember([...digests, ...this.#context.topology.digests, ...this.#policies.digests])
-    await progress.end()
   }
 
   /** @param {string[]} digests */
