@@ -96,7 +96,11 @@ export class Progress {
     await this.#write({ isFull: true, queues: Object.fromEntries(this.queues), done: [...this.done] })
     const number = (this.#fullNumber = this.#number)
     await this.#until(() => this.#held.at(-1)?.entry.number === number)
-    for (const { message } of this.#held.splice(0, this.#held.length - 1)) this.#channel?.ack(message)
+    await this.#connection.wait(async () => {
+      for (const { message } of this.#held.splice(0, this.#held.length - 1)) this.#channel?.ack(message)
+      // Without a request behind them, closing the connection would overtake the acks.
+      await this.#channel?.checkQueue(RECORDS)
+    })
   }
 
   /**
