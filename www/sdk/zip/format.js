@@ -13,7 +13,8 @@ const [LOCAL, CENTRAL, END, END_64, LOCATOR] = [0x04034b50, 0x02014b50, 0x06054b
 const [LOCAL_BYTES, CENTRAL_BYTES, END_BYTES, END_64_BYTES, LOCATOR_BYTES] = [30, 46, 22, 56, 20]
 const DESCRIPTOR_BYTES_MAX = 24
 const [ONES_16, ONES_32] = [0xffff, 0xffffffff]
-export const [STORED, DEFLATED] = [0, 8]
+export const STORED = 0
+const DEFLATED = 8
 const [ENCRYPTED, UTF_8] = [1, 1 << 11]
 /** The versions of the format that a reader needs. */
 const [PLAIN, ZIP_64] = [20, 45]
