@@ -29,7 +29,7 @@ const BENCHMARKS = {
   salvage: { what: 'the memory of `tabmq salvage` for 1 GB', seconds: 90, printsOnly: true },
   migrate: {
     what: '`tabmq migrate` of 1 GB to Apache Kafka, beside kafkajs (needs Java and Maven)',
-    seconds: 300,
+    seconds: 420,
     prepares: true,
   },
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },

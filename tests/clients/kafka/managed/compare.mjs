@@ -8,11 +8,12 @@ import { defer, gateway, open, sendTo, until } from '../../../support/node.mjs'
 
 /** @typedef {import('../../../support/managed-kafka.mjs').Permission} Permission */
 /** @typedef {Awaited<ReturnType<typeof connectKafka>>} Kafka */
+/** @typedef {Awaited<ReturnType<typeof open>>} Local */
 /**
  * Each attempt gets a new name, for a topic with one record, and for its group and transactional id.
  * @typedef {Object} Case
  * @property {(name: string) => Permission[]} needs
- * @property {(kafka: Kafka, name: string, local: Awaited<ReturnType<typeof open>>) => Promise<unknown>} call
+ * @property {(kafka: Kafka, name: string, local: Local) => Promise<unknown>} call
  * @property {(root: Kafka, name: string) => Promise<unknown>} [prepare] instead of creating the topic
  */
 
@@ -46,7 +47,7 @@ async function share(kafka, name, fromBeginning) {
 /** @param {Kafka} root @param {string} name */
 const withRecord = (root, name) => create(root, name).then(() => sendTo(root.producer(), name, 'one'))
 
-/** A topic of tabmq with a committed transaction and an aborted one. @type {Case['call']} */
+/** A topic of tabmq with a committed transaction and an aborted one. @param {unknown} _ @param {string} name @param {Local} local */
 async function localTopic(_, name, local) {
   await create(/** @type {Kafka} */ (local.kafka()), name)
   const producer = local.kafka().producer({ transactionalId: name })
@@ -57,7 +58,7 @@ async function localTopic(_, name, local) {
   }
 }
 
-/** @type {Case['call']} */
+/** @param {Kafka} kafka @param {string} name @param {Local} local */
 async function mirrorTo(kafka, name, local) {
   await localTopic(kafka, name, local)
   assert.deepEqual(await mirror({ from: local.kafka({ logLevel: 0 }), to: kafka, topics: [name] }), { records: 1 })
