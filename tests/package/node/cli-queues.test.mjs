@@ -37,6 +37,7 @@ testMore('the command loads definitions in each encoding, and closes its clients
 
 testMore('wrong flags, files and ports get one sentence', async (t) => {
   const taken = String(await takenPort(t))
+  const [guarded] = await (await open(t, { brokers: 1, config: {} })).listen({ port: 0, users: { ann: 'secret' } })
   const free = ['--port', '0', '--amqp-port', '0']
   const loading = async (/** @type {string | Buffer} */ contents) => [
     ...free,
@@ -55,6 +56,7 @@ testMore('wrong flags, files and ports get one sentence', async (t) => {
     [['--journal', 'kafka'], 2, '--journal: must be the address of a Kafka broker'],
     [['--journal', `127.0.0.1:${taken}`, '--brokers', '3'], 2, "--brokers: can't be used with --journal"],
     [['--journal', `127.0.0.1:${await freePorts(1)}`, '--amqp-port', '0'], 1, '(--journal)'],
+    [['--journal', guarded, '--amqp-port', '0'], 1, 'add --journal-user'],
   ])) {
     const { printed, closed } = tabmq(t, ...options)
     assert.deepEqual([(await closed)[0], printed.out], [code, ''], `${options.join(' ')}: ${printed.err}`)

@@ -43,7 +43,7 @@ test('a slow broker is reached, and any other server is named for what it does',
         serve(socket)
       })
       await assert.rejects(connectKafka({ brokers: [address] }), { name: 'KafkaJSConnectionError', message })
-      assert.ok(connections < 30, `${connections} connections`)
+      assert.ok(connections < (message.source.startsWith('wants TLS') ? 3 : 30), `${connections} connections`)
     }),
   )
   await Promise.all([...slow, ...useless])

@@ -6,7 +6,7 @@ import { loggingIn } from '../sasl/index.js'
 
 /** The first byte of a TLS alert. That of a response is the highest byte of its length: 0. */
 const TLS_ALERT = 21
-const USE_TLS = 'set ssl: true, or start npx tabmq pipe with --tls'
+export const USE_TLS = 'set ssl: true, or start npx tabmq pipe with --tls'
 export const USE_SASL = 'set sasl, or start npx tabmq pipe with --user'
 
 export class FirstContact {
@@ -21,8 +21,9 @@ export class FirstContact {
   /**
    * Returns a port to use in the place of this one.
    * @param {MessagePort} port @param {() => void} hungUp is called if a broker answers, and then closes the connection
+   * @param {() => void} wantsTls is called if the server answers with a TLS alert
    */
-  watch(port, hungUp) {
+  watch(port, hungUp, wantsTls) {
     const watched = clientPort((data) => port.postMessage(data))
     watched.close = () => port.close()
     let isFirst = true
@@ -30,6 +31,7 @@ export class FirstContact {
       if (event.data === null) this.#wasClosed = true
       else if (isFirst) this.#firstByte = new Uint8Array(event.data)[0]
       if (event.data === null && !isFirst && this.#firstByte === 0) hungUp()
+      if (event.data !== null && isFirst && this.#firstByte === TLS_ALERT) wantsTls()
       isFirst = false
       watched.onmessage?.(event)
     }

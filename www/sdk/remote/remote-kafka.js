@@ -123,10 +123,23 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls, log
       givingUp.abort(new KafkaJSConnectionError(`${addressOf(...place)} wants a login (${offered.join(', ')})`))
     })
   }
+  /** @type {Set<string>} */ const withTls = new Set()
+  /** Another attempt would get the same answer. @param {[string, number]} place */
+  const wantsTls = (...place) => {
+    withTls.add(addressOf(...place))
+    if (servers.every((server) => withTls.has(server))) givingUp.abort(new KafkaJSConnectionError('TLS is required'))
+  }
   /** @type {ClusterEnd} */
   const watched = {
     ...end,
-    connect: (...place) => loggedIn(contact.watch(connect(...place), () => askForLogin(...place))),
+    connect: (...place) =>
+      loggedIn(
+        contact.watch(
+          connect(...place),
+          () => askForLogin(...place),
+          () => wantsTls(...place),
+        ),
+      ),
   }
   const firstWait = Math.max(ANSWER_WAIT_MS, options.requestTimeout ?? 0)
   const admin = new Kafka(watched, options).admin({ timeout: Math.min(3 * firstWait, DAY_MS), signal: givingUp.signal })

@@ -4,6 +4,7 @@ import { JOURNAL_HOST } from '../../base/index.js'
 import { importAmqp } from '../../platform/index.js'
 import { flagOf, printable, printQueueUrls, refuse } from './arguments.js'
 import { JournalPorts, portsIn } from './journal-ports.js'
+import { connectionFailure } from './login-flags.js'
 
 /** The time in which the Kafka cluster must answer and the journal must be loaded, in ms. */
 const LOAD_WAIT_MS = 600000
@@ -50,7 +51,7 @@ export class JournalCommand {
     // The queue server would go on trying a wrong address, and say less about it.
     await connectKafka({ clientId: 'tabmq-journal', brokers, ...access }).then(
       (kafka) => kafka.close(),
-      (error) => refuse(`${error.message} (--journal)`, 1),
+      (error) => refuse(`${connectionFailure(error, 'journal-', 'set NODE_EXTRA_CA_CERTS')} (--journal)`, 1),
     )
     /** @type {import('../../amqp/messages.js').JournalHost} */
     const host = {

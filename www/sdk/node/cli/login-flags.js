@@ -1,5 +1,6 @@
 // The flags with which a command logs in to a Kafka cluster.
 import { credentialsOf } from '../../sasl/index.js'
+import { USE_SASL, USE_TLS } from '../../remote/index.js'
 import { refuse } from './arguments.js'
 
 /**
@@ -23,4 +24,16 @@ export function saslOf(user, mechanism, prefix = '') {
     refuse(error.message.replace('sasl.mechanism', `--${prefix}mechanism`).replace('sasl.', `--${prefix}user: the `), 2)
   }
   return /** @type {import('../../index.js').SaslOptions} */ (sasl)
+}
+
+/**
+ * Why `connectKafka` has failed, with advice that names a command's flags instead of that function's options.
+ * @param {Error} error @param {string} prefix of the flags @param {string} [trust] how to trust a private CA
+ */
+export function connectionFailure({ message }, prefix, trust = `add --${prefix}ca`) {
+  if (/self.signed|unable to verify|local issuer/.test(message)) return `${message}. For a private CA, ${trust}`
+  return message
+    .replace(USE_TLS, `add --${prefix}tls`)
+    .replace(USE_SASL, `add --${prefix}user`)
+    .replace('. For a slow link, raise requestTimeout', '')
 }
