@@ -116,7 +116,8 @@ testMore("a release's snapshot moves with all kinds of queues, also where a poli
     topic === '__queues' && !configs['message.timestamp.type'] && configs['compression.type']
   withPolicy(t, target.admin, (spec) => judge(spec) && 'Not here.')
   const from = gunzipSync(readFileSync(fromRoot('tests/releases/3576a2af/queues.zip.gz')))
-  const onPlan = ({ warnings }) => assert.match(warnings.join(), /instead of compression.type=producer.*Not here/)
+  const onPlan = ({ leftOut }) =>
+    assert.match(textsOf(leftOut), /refuses compression.type=producer, which the queue server/)
   await assert.rejects(migrate({ from, to: target.cluster, onPlan, ...interruptedAt('queues', 'verifying') }), /killed/)
   const { resources } = await target.admin.describeConfigs({ resources: [{ type: 2, name: '__queues' }] })
   const value = (name) => resources[0].configEntries.find(({ configName }) => configName === name)?.configValue

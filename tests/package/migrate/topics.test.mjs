@@ -129,7 +129,7 @@ test('topics', async (t) => {
   })
 
   await t.test("follow the target's policy, but not where it would lose records", async (t) => {
-    await source.create('policed', { 'max.message.bytes': 5_000_000 })
+    await source.create('policed', { 'max.message.bytes': 5_000_000, 'segment.bytes': 9_000_000 })
     await source.create('forever', { 'retention.ms': -1 })
     await source.create('misnamed')
     withPolicy(t, target.admin, ({ topic, configs }) => {
@@ -140,8 +140,9 @@ test('topics', async (t) => {
       return ['segment.bytes', 'flush.ms'].find((name) => name in configs)?.concat(' is ours')
     })
     const texts = textsOf((await move('policed')).leftOut)
-    for (const part of ['(segment.bytes is ours)', '(flush.ms is ours)', '(too large), and gets 2097152'])
+    for (const part of ['(segment.bytes is ours)', '(too large), and gets 2097152'])
       assert.ok(texts.includes(part), texts)
+    assert.doesNotMatch(texts, /flush.ms/, 'nobody has set it')
     const { conflicts } = await move('', { topics: ['forever', 'misnamed'], dryRun: true })
     assert.match(textsOf(conflicts), /refuses retention.ms=-1 \(not forever\).*\n.*refuses to create it: no such names/)
   })
@@ -194,6 +195,19 @@ test('topics', async (t) => {
     ]))
       await assert.rejects(move('plain', options), message)
   })
+})
+
+testMore("tabmq's small segments move only if somebody has chosen them, or retention.bytes needs them", async (t) => {
+  const [source, target] = await Promise.all([side(t), side(t, { config: { 'log.segment.bytes': 1 << 30 } })])
+  const topics = { usual: {}, chosen: { 'segment.bytes': 2_000_000 }, bounded: { 'retention.bytes': 50_000_000 } }
+  for (const [topic, configs] of Object.entries(topics)) await source.create(topic, configs)
+  await migrate({ from: source.cluster, to: target.cluster })
+  const sizeOf = async ({ admin }, topic) => Number((await configsOf(admin, topic))['segment.bytes'])
+  assert.deepEqual(await Promise.all(Object.keys(topics).map((topic) => sizeOf(target, topic))), [
+    1 << 30,
+    2_000_000,
+    await sizeOf(source, 'bounded'),
+  ])
 })
 
 testMore('new topics get three replicas although the default is one, or what a policy demands', async (t) => {

@@ -30,6 +30,16 @@ export const KAFKA_DEFAULTS = {
   [BEFORE]: FOREVER,
   [AFTER]: '3600000',
 }
+/** These don't decide which records a topic accepts, or for how long it must keep them. */
+export const TUNING = [
+  'compression.type',
+  'flush.messages',
+  'flush.ms',
+  'min.cleanable.dirty.ratio',
+  'segment.bytes',
+  'segment.ms',
+  'unclean.leader.election.enable',
+]
 /** The marks: the migration has created the topic, or has only changed the timestamp configs of an existing one. */
 export const [CREATED, CHANGED] = ['9223372036854775806', '9223372036854775805']
 /** @type {Record<string, Configs | undefined>} */
@@ -41,6 +51,17 @@ export const cleansBy = (configs, policy) => configs['cleanup.policy']?.includes
 /** Infinity if the topic has no such limit. @param {Configs} configs @param {'retention.ms' | 'retention.bytes'} name */
 export const retentionOf = (configs, name) =>
   cleansBy(configs, 'delete') && Number(configs[name]) >= 0 ? Number(configs[name]) : Infinity
+
+/**
+ * tabmq's default segments are small, and a large topic with them would use up a Kafka broker's open files. A
+ * `retention.bytes` needs them, because it deletes whole segments.
+ * @param {import('../remote/mirrored-configs.js').Effective} configs
+ */
+export function withoutDefaultSegments(configs) {
+  if (configs.set.includes('segment.bytes') || retentionOf(configs.all, 'retention.bytes') < Infinity) return configs
+  const { 'segment.bytes': _, ...copied } = configs.copied
+  return { ...configs, copied }
+}
 
 /** @param {Configs} configs */
 export const listed = (configs) =>

@@ -12,6 +12,7 @@ import {
   CHANGED,
   CREATED,
   KAFKA_DEFAULTS,
+  TUNING,
   TYPE,
   cleansBy,
   differing,
@@ -22,6 +23,7 @@ import {
   pendingConfigs,
   picked,
   retentionOf,
+  withoutDefaultSegments,
 } from './topic-configs.js'
 
 const DENIED = ['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED']
@@ -46,7 +48,7 @@ const MESSAGE_BYTES = 'max.message.bytes'
 export class TopicMove {
   #shared
   #found = noFindings()
-  /** @type {{ all: Configs, copied: Configs }} */ #sourceConfigs
+  /** @type {import('../remote/mirrored-configs.js').Effective} */ #sourceConfigs
   /** The source's, from before `#copy` was inspected. @type {{ partition: number, low: string, high: string }[]} */
   #offsets = []
   /** @type {SourceRecords} */ #records
@@ -88,7 +90,7 @@ export class TopicMove {
     found.missingPermissions.push(...unreadable)
     if (unreadable.length > 0) return found
 
-    this.#sourceConfigs = await effectiveConfigs(admins.source, topic)
+    this.#sourceConfigs = withoutDefaultSegments(await effectiveConfigs(admins.source, topic))
     await this.#readSource(admins)
     const exists = !(await this.#planCreation(admins, access.allows('Describe')))
     // What the target has can be checked only as far as it may be read.
@@ -204,7 +206,7 @@ export class TopicMove {
   async #planCreation({ target: admin }, isVisible) {
     const { target } = this.#shared
     const topic = this.name
-    const { all, copied } = this.#sourceConfigs
+    const { all, copied, set } = this.#sourceConfigs
     const timestamps = await forTimestamps(all, this.#records)
     const { replicationFactor } = target
     // With 1, the target's default is at least as safe.
@@ -218,9 +220,10 @@ export class TopicMove {
         configs,
       })
       if (!accepted) return false
+      const refused = accepted.refused.filter(({ name }) => set.includes(name) || !TUNING.includes(name))
       // `prepare` checks the target's values of these before the topic gets a record.
-      const usual = accepted.refused.filter(({ name, value }) => value === KAFKA_DEFAULTS[name])
-      for (const refusal of accepted.refused)
+      const usual = refused.filter(({ name, value }) => value === KAFKA_DEFAULTS[name])
+      for (const refusal of refused)
         if (!usual.includes(refusal)) await this.#reportRefusal(refusal, accepted.spec.configs)
       if (usual.length > 0)
         this.#leaveOut(

@@ -37,21 +37,24 @@ const FOR_OLD_RECORDS = {
 /**
  * @typedef {import('../kafka/admin/admin.js').Admin} Admin
  * @typedef {import('./topic-policy.js').Configs} Configs
+ * @typedef {{ all: Configs, copied: Configs, set: string[] }} Effective
  * @typedef {{ source: Admin, target: Admin, topic: string, numPartitions: number,
  *   log: import('../kafka/common/logger.js').Logger }} Copy
  */
 
 /**
- * The configs that are in effect for a topic: `all` of them, and those that a copy gets.
- * @param {Admin} admin @param {string} name @returns {Promise<{ all: Configs, copied: Configs }>}
+ * The configs that are in effect for a topic: `all` of them, those that a copy gets, and the names that somebody has `set`.
+ * @param {Admin} admin @param {string} name @returns {Promise<Effective>}
  */
 export async function effectiveConfigs(admin, name) {
   const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
-  /** @type {{ all: Configs, copied: Configs }} */ const found = { all: {}, copied: {} }
+  /** @type {Effective} */ const found = { all: {}, copied: {}, set: [] }
   for (const { configName, configValue, configSource } of resources[0].configEntries) {
     if (configValue === null) continue
     found.all[configName] = configValue
-    const isWanted = ALWAYS_COPIED.includes(configName) || configSource !== ConfigSource.DEFAULT_CONFIG
+    const isSet = configSource !== ConfigSource.DEFAULT_CONFIG
+    if (isSet) found.set.push(configName)
+    const isWanted = isSet || ALWAYS_COPIED.includes(configName)
     if (isWanted && !NEVER_COPIED.includes(configName)) found.copied[configName] = configValue
   }
   return found

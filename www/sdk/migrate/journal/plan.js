@@ -166,6 +166,13 @@ class JournalStep {
         const found = partitions > 0 ? await checkTopic(admin, partitions) : await negotiateTopic(admin)
         if (found.error) this.#conflict(found.error)
         for (const text of found.warnings ?? []) this.warnings.push(`On the target, ${text}`)
+        if (found.refused?.length)
+          this.leftOut.push({
+            kind: 'journal',
+            name: JOURNAL_TOPIC,
+            text: `the target refuses ${found.refused.join(', ')}, which the queue server can do without`,
+            losesMessages: false,
+          })
         return found.spec
       } catch (error) {
         if (!['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED'].includes(error?.type)) throw error

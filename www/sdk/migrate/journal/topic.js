@@ -4,6 +4,8 @@ import { ConfigResourceTypes, JOURNAL_TOPIC } from '../../base/index.js'
 
 /** The errors for a config or a replication factor that a cluster does not know or allow. */
 const REFUSALS = ['POLICY_VIOLATION', 'INVALID_CONFIG', 'INVALID_REQUEST', 'INVALID_REPLICATION_FACTOR']
+/** These decide whether the journal keeps its messages. The other configs are tuning. */
+const DURABILITY = /^(cleanup\.policy|retention\..*|min\.insync\.replicas)$/
 /** The group of the servers with `--journal`, and the transactional id of all servers. */
 const SERVERS = 'tabmq-queues'
 /** A server that is no member of the group has this transaction timeout (src/queue-server/journal/identity.rs). */
@@ -11,6 +13,7 @@ const OUTSIDER_TIMEOUT_MS = 1000
 
 /**
  * @typedef {import('../admins.js').Admin} Admin
+ * @typedef {import('../../index.js').TopicSpec} TopicSpec
  * @typedef {{ error?: string, warnings?: string[] }} Verdict
  */
 
@@ -41,11 +44,13 @@ export async function checkTopic(admin, partitions) {
 
 /**
  * Finds the form in which a queue server would create the topic. Only validates.
- * @param {Admin} admin @returns {Promise<Verdict & { spec?: import('../../index.js').TopicSpec }>}
+ * If the cluster refuses only tuning, that is in `refused`, and there are no warnings.
+ * @param {Admin} admin @returns {Promise<Verdict & { spec?: TopicSpec, refused?: string[] }>}
  */
 export async function negotiateTopic(admin) {
   const negotiation = new JournalNegotiation((await admin.describeCluster()).brokers.length)
   try {
+    const wanted = negotiation.attempt()
     for (;;) {
       const spec = { topic: JOURNAL_TOPIC, numPartitions: 1, ...negotiation.attempt() }
       const refusal = await admin.createTopics({ topics: [spec], validateOnly: true }).then(
@@ -55,11 +60,23 @@ export async function negotiateTopic(admin) {
       const error = refusal === undefined ? undefined : negotiation.refused(refusal)
       if (error !== undefined) return { error: `The target refuses to create this topic: ${error}` }
       const warnings = refusal === undefined && negotiation.accepted()
-      if (warnings) return { spec, warnings }
+      if (!warnings) continue
+      const refused = refusedTuning(wanted, spec)
+      return refused ? { spec, refused } : { spec, warnings }
     }
   } finally {
     negotiation.free()
   }
+}
+
+/** Undefined if the topic is less durable than wanted. @param {Partial<TopicSpec>} wanted @param {TopicSpec} accepted */
+function refusedTuning({ replicationFactor, configEntries = [] }, accepted) {
+  const refused = configEntries.filter(
+    ({ name, value }) => !accepted.configEntries?.some((one) => one.name === name && one.value === value),
+  )
+  const isAsDurable =
+    replicationFactor === accepted.replicationFactor && !refused.some(({ name }) => DURABILITY.test(name))
+  return isAsDurable ? refused.map(({ name, value }) => `${name}=${value}`) : undefined
 }
 
 /** Whether a queue server runs on a cluster that has had one. Undefined if the cluster can't tell. @param {Admin} admin */
