@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { open } from 'node:fs/promises'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { certificate } from '../../support/certificates.mjs'
 import { COMMAND, defer, until } from '../../support/node.mjs'
@@ -108,6 +109,8 @@ testMore('wrong arguments are named, without a password', async (t) => {
     [['absent', '--to', plain], 2, /SOURCE: absent is not a data folder/],
     [[plain], 2, /--to: must be the address/],
     [[plain, '--to', 'kafka://ann:secret@localhost:1'], 2, /--to: must be the address/],
+    [[plain, '--to', '127.0.0.1:65536'], 2, /--to: must be the address/],
+    [[plain, '--to', plain, '--to', guarded], 2, /--to: only one Kafka cluster/],
     [[plain, '--to', 'amqp://ann:sec/ret@localhost'], 2, /--to: is no valid URL/],
     [[plain, '--to', 'amqp://ann@localhost'], 2, /TABMQ_AMQP_PASSWORD/],
     [[plain, '--to', plain, '--queues', '--no-queues'], 2, /--queues: contradicts --no-queues/],
@@ -123,4 +126,15 @@ testMore('wrong arguments are named, without a password', async (t) => {
     assert.equal(ended.status, status, ended.err)
     assert.doesNotMatch(ended.err, /sec.?ret/)
   }
+})
+
+testMore("a report that can't be written is a failure", async (t) => {
+  const [source, target] = await Promise.all([side(t), side(t)])
+  const [[from], [to]] = await Promise.all([source, target].map(({ cluster }) => cluster.listen({ port: 0 })))
+  const readOnly = await open(COMMAND)
+  defer(t, () => readOnly.close())
+  const args = [COMMAND, 'migrate', from, '--to', to, '--json']
+  const child = spawn(process.execPath, args, { stdio: ['ignore', readOnly.fd, 'ignore'] })
+  defer(t, () => child.kill('SIGKILL'))
+  assert.deepEqual(await once(child, 'close'), [1, null])
 })

@@ -14,7 +14,7 @@ export const addressOf = (host, port) => `${inUrl(host)}:${port}`
  */
 export function placeAt(address) {
   const [, ipv6, host = ipv6, port] = /^(?:\[([^\]]+)\]|([^:[\]\s]+)):(\d{1,5})$/.exec(address) ?? []
-  return host ? [host, Number(port)] : null
+  return host && Number(port) <= PORT_MAX ? [host, Number(port)] : null
 }
 
 /** The port of each broker, by its id. @param {number} first the port of broker 1; 0 for free ports */

@@ -90,14 +90,15 @@ export function flagsOf(args) {
   const sourceBrokers = existsSync(source) ? undefined : brokersOf(source)
   if (!sourceBrokers && !existsSync(source))
     wrong(
-      `SOURCE: ${/[@:]/.test(source) || values.user || values['source-user'] ? 'it' : source} is not a data folder, a snapshot file, or HOST:PORT`,
+      `SOURCE: ${/[@:]/.test(source) || values.user || values['source-user'] ? 'it' : source || "''"} is not a data folder, a snapshot file, or HOST:PORT`,
     )
   for (const name of LOGIN_FLAGS)
     if (!sourceBrokers && `source-${name}` in values) wrong(`--source-${name}: is only for a running source`)
 
   const urls = (values.to ?? []).filter((to) => /^amqps?:\/\//i.test(to))
   const addresses = (values.to ?? []).filter((to) => !urls.includes(to))
-  const brokers = addresses.length > 0 ? brokersOf(addresses.join()) : undefined
+  if (addresses.length > 1) wrong('--to: only one Kafka cluster can be a target. Separate its brokers with commas')
+  const brokers = addresses.length > 0 ? brokersOf(addresses[0]) : undefined
   if (addresses.length > 0 ? !brokers : urls.length === 0)
     wrong('--to: must be the address of a broker, such as localhost:9092, or an amqp:// URL')
   if (urls.length > 1) wrong('--to: only one RabbitMQ can be a target')

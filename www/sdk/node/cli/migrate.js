@@ -15,11 +15,19 @@ const END_WAIT_MS = 10000
 
 /** @param {string[]} args */
 export async function run(args) {
+  /** @type {Error | undefined} */ let unprinted
+  // A reader such as `head` must not end the migration, and is no failure.
+  process.stdout.on('error', (error) => (unprinted ??= error.code === 'EPIPE' ? undefined : error))
+  process.stderr.on('error', () => {})
   const status = await new Command(flagsOf(args)).run()
-  // A pipe may not have taken a long plan yet.
-  await Promise.all([process.stdout, process.stderr].map((stream) => new Promise((done) => stream.write('', done))))
-  process.exit(status)
+  await flushed(process.stdout)
+  if (unprinted) console.error(`tabmq: The output can't be written: ${unprinted.message}`)
+  await flushed(process.stderr)
+  process.exit(status || (unprinted ? FAILED : 0))
 }
+
+/** A pipe may not have taken a long plan yet, and errors follow the callback. @param {NodeJS.WriteStream} stream */
+const flushed = (stream) => new Promise((done) => stream.write('', () => setImmediate(done)))
 
 class Command {
   #flags
@@ -39,8 +47,6 @@ class Command {
   async run() {
     for (const name of /** @type {const} */ (['SIGINT', 'SIGTERM'])) process.on(name, () => this.#interrupt(name))
     watchNpx(() => this.#interrupt('SIGTERM'))
-    // A reader such as `head` must not end the migration.
-    for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
     try {
       return this.#report(await this.#migrate())
     } catch (error) {
@@ -88,7 +94,11 @@ class Command {
       const hint = /self.signed|unable to verify|local issuer/.test(error.message)
         ? `. For a private CA, add --${prefix}ca`
         : ''
-      throw new Error(`${isLogin ? `--${prefix}user` : argument}: ${error.message}${hint}`)
+      // The advice of `connectKafka` names its options, not this command's flags.
+      const reason = error.message
+        .replace(/set \S+(?: true)?, or start npx tabmq pipe with --/, `add --${prefix}`)
+        .replace(/\. For a slow link, .*/, '')
+      throw new Error(`${isLogin ? `--${prefix}user` : argument}: ${reason}${hint}`)
     })
     this.#connections.push(kafka)
     return kafka
