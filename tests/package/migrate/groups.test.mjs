@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { migrate } from '../../../dist/sdk/node.js'
 import { defer, until } from '../../support/node.mjs'
+import { testMore } from '../../support/tiers.mjs'
 import { configsOf } from '../options/tools.mjs'
 import { side, valuesOf } from './clusters.mjs'
 
@@ -142,4 +143,18 @@ test('groups', async (t) => {
     await target.commit(groups.find(({ groupId }) => groupId.endsWith('.resumed'))?.groupId, 'cut', 3, '{"version":2}')
     await assert.rejects(move('cut'), /has version 2/)
   })
+})
+
+testMore('groups that the target would refuse are named in the plan', async (t) => {
+  const [source, target] = await Promise.all([side(t, { config: { 'offset.metadata.max.bytes': 5000 } }), side(t)])
+  const options = { from: source.cluster, to: target.cluster }
+  await source.send('orders', 'a')
+  for (const group of ['', 'x'.repeat(32760), '__proto__']) await source.commit(group, 'orders', 1)
+  const { copied, leftOut } = await migrate(options)
+  assert.equal(copied.groups, 1)
+  assert.match(leftOut.map(({ text }) => text).join(), /the empty name.*its name is too long/)
+
+  await source.commit('wordy', 'orders', 1, 'x'.repeat(5000))
+  const onPlan = ({ warnings }) => assert.match(warnings.join(), /'wordy' has commit metadata/)
+  await assert.rejects(migrate({ ...options, onPlan }), /group 'wordy'.*offset.metadata.max.bytes of at least 5000/)
 })

@@ -16,6 +16,10 @@ import { differing, listed, picked } from './topic-configs.js'
 const VERSION = 1
 const { GROUP } = ConfigResourceTypes
 const PAUSE_MS = 20
+/** Kafka stores a group's name with a 16-bit length. */
+const NAME_BYTES_MAX = 32767
+/** Kafka's default of `offset.metadata.max.bytes`, which counts characters. Reading the target's needs a cluster ACL. */
+const METADATA_LENGTH = 4096
 
 /**
  * @typedef {'group' | 'share group'} Kind
@@ -59,12 +63,28 @@ export class GroupMove {
     return this.positions.filter(({ isCurrent }) => !isCurrent)
   }
 
+  get #metadataLength() {
+    return this.#toSet.reduce((most, { metadata }) => Math.max(most, metadata?.length ?? 0), 0)
+  }
+
+  get #metadataConfig() {
+    return `an offset.metadata.max.bytes of at least ${this.#metadataLength}`
+  }
+
+  /** A broker accepts commits for names that other requests, or the progress group, can't have. */
+  #whyUnusable() {
+    if (!this.name) return "the group with the empty name stays behind, because Kafka's consumers can't use it"
+    if (new TextEncoder().encode(this.#progressGroup).length > NAME_BYTES_MAX) return 'its name is too long'
+  }
+
   /** Only reads. @param {Admins} admins @param {boolean} takesAny true if the group moves even without offsets */
   async plan({ source, target }, takesAny) {
     const { isLive, onTarget } = this.#shared
     const found = noFindings()
     const subject = { kind: this.#kind ?? 'group', name: this.name }
     const commits = await this.#sourceCommits(source)
+    const unusable = commits.length > 0 && this.#whyUnusable()
+    if (unusable) return { ...found, leftOut: [{ ...subject, text: unusable, losesMessages: false }] }
     this.positions = commits.map(({ offset, ...rest }) => ({
       ...rest,
       from: offset,
@@ -104,6 +124,10 @@ export class GroupMove {
       const omissions = missing.length === 0 ? await this.#planConfigs(target, configs) : []
       found.leftOut.push(...omissions.map((text) => ({ ...subject, text, losesMessages: false })))
     }
+    if (this.#metadataLength > METADATA_LENGTH)
+      found.warnings.push(
+        `Group '${this.name}' has commit metadata that Kafka refuses by default. The target needs ${this.#metadataConfig}`,
+      )
     const [offsets, changed] = [this.#toSet.length, Object.keys(this.#configs).length]
     const counts = { offsets, ...(changed > 0 && { configs: changed }) }
     const isIdle = found.missingPermissions.length + offsets + changed === 0
@@ -123,9 +147,16 @@ export class GroupMove {
     const toSet = this.#toSet
     await this.#record(target, toSet, true)
     for (const [topic, partitions] of byTopic(toSet, ({ metadata }) => metadata))
-      await (this.#kind === 'share group'
-        ? target.setShareOffsets({ groupId, topic, partitions })
-        : target.setOffsets({ groupId, topic, partitions }))
+      await (
+        this.#kind === 'share group'
+          ? target.setShareOffsets({ groupId, topic, partitions })
+          : target.setOffsets({ groupId, topic, partitions })
+      ).catch((error) => {
+        const advice = `. Give it ${this.#metadataConfig}, or leave the group out with --group`
+        if (error.type)
+          error.message = `The target refuses the offsets of group '${groupId}': ${error.message}${error.type === 'OFFSET_METADATA_TOO_LARGE' ? advice : ''}`
+        throw error
+      })
     // All of them, because the target forgets offsets that are not committed again.
     await this.#record(target, this.positions, false)
     return toSet.length > 0
