@@ -297,3 +297,26 @@ testMore('an open transaction is waited for with a warning, and a large record i
   await committing
   assert.deepEqual(await valuesOf(to, topic), [value])
 })
+
+testMore("a topic that the source replaces after the plan does not get the old one's offsets", async () => {
+  const topic = 'replaced'
+  const { source, options } = await setUp(topic)
+  const onPlan = async () => {
+    await source.admin().deleteTopics({ topics: [topic] })
+    await setUp(topic)
+  }
+  await assert.rejects(migrate({ ...options, onPlan }), /topic 'replaced' has been deleted during the migration/)
+})
+
+testMore('records that the source deletes before they are copied get a warning', async () => {
+  const topic = 'overtaken'
+  const { source, options } = await setUp(topic)
+  const send = () => source.producer().send({ topic, messages: [{ value: 'a' }, { value: 'b' }] })
+  await send()
+  await migrate(options)
+  await send()
+  await source.admin().deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '3' }] })
+  const { copied, warnings } = await migrate(options)
+  assert.equal(copied.records, 1)
+  assert.match(warnings.join(), /The source has deleted records of topic 'overtaken'/)
+})

@@ -6,6 +6,7 @@ import { RecordCopier } from '../remote/index.js'
 import { mapWithAdmins, withAdmin } from './admins.js'
 import { joined, noFindings } from './findings.js'
 import { missingOn } from './permissions.js'
+import { watchTopics } from './source-topics.js'
 import { TargetTopics } from './target-topics.js'
 import { TopicMove } from './topic-move.js'
 
@@ -43,6 +44,7 @@ export async function selectTopics(source, wanted, signal) {
 export async function planTopics(context, names) {
   const { source, target: kafka, options, signal, log } = context
   const target = await TargetTopics.open(kafka, options.replicationFactor, signal)
+  const watched = await watchTopics(source, names, signal)
   const copier = new RecordCopier({ source: source.kafka, target: kafka, sourceId: source.id, signal, log })
   const reader = new BatchReader(source.kafka)
   const close = async () => {
@@ -81,7 +83,7 @@ export async function planTopics(context, names) {
           return move.copy.translate(partition, offsets)
         },
       },
-      async run({ onProgress }) {
+      run: watched(async ({ onProgress }) => {
         onProgress({ done: 0, of: all.reduce((sum, { left }) => sum + left, 0) })
         await target.create(all.flatMap(({ spec }) => spec ?? []))
         await mapWithAdmins(context, all, (move, admins) => move.prepare(admins))
@@ -97,8 +99,8 @@ export async function planTopics(context, names) {
           },
         )
         return counts
-      },
-      verify: ({ onProgress }) =>
+      }),
+      verify: watched(({ onProgress }) =>
         forEachTopic(
           all,
           onProgress,
@@ -109,6 +111,7 @@ export async function planTopics(context, names) {
               log.warn(`The target's retention or compaction has already removed ${gone} records of topic '${name}'`)
           },
         ),
+      ),
       finish: async () => void (await mapWithAdmins(context, all, (move, admins) => move.finish(admins))),
       close,
     }

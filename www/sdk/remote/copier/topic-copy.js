@@ -12,6 +12,8 @@ const [PAUSE_MS, PAUSE_MAX_MS] = [50, 1000]
 const UNKNOWN_MS = 10_000
 /** A transaction that stays open for this long is worth a warning, in ms. */
 const WARN_MS = 500
+/** So is a partition whose copy has stood still for this long, in ms. */
+const STALL_MS = 20_000
 
 /**
  * @typedef {import('./clients.js').Clients} Clients
@@ -135,15 +137,48 @@ export class TopicCopy {
       }
       const packing = packingOf(this.#configs.target)
       const behind = this.#partitions.filter(({ left }) => left > 0)
-      await this.#forEach(behind, (copy, failed) =>
-        this.#write(copy, { end: ends[copy.partition] ?? 0, packing, checkpoints, failed, onWritten }),
-      )
+      const starts = behind.map(({ position }) => position)
+      await this.#forEach(behind, (copy, failed) => {
+        const stall = this.#watchForStall(copy)
+        const end = ends[copy.partition] ?? 0
+        return this.#write(copy, { end, packing, checkpoints, failed, onWritten }).finally(() => clearInterval(stall))
+      })
+      await this.#warnOfDeleted(behind, starts, ends)
       // Also those without new records: a broker forgets offsets that are not committed again.
       await checkpoints.write(this.#partitions.map(({ partition, checkpoint }) => [partition, checkpoint]))
       this.#hasBegun = true
       onProgress?.({ ...done, left: 0 })
       return done
     })
+  }
+
+  /** Requests are repeated in silence until PATIENCE_MS has passed. @param {PartitionCopy} copy */
+  #watchForStall(copy) {
+    let reached = copy.position.target
+    const timer = setInterval(() => {
+      if (copy.position.target > reached) return void (reached = copy.position.target)
+      clearInterval(timer)
+      this.#clients.log.warn(
+        `The copy of ${copy.name} is stalled. It fails after ${PATIENCE_MS / 1000} seconds without progress`,
+      )
+    }, STALL_MS)
+    return timer
+  }
+
+  /**
+   * Reading skips what the source has deleted. Transactions and compaction leave gaps, too, so a loss is not certain.
+   * @param {PartitionCopy[]} copies @param {import('./chunks.js').Position[]} starts for each copy, before this run
+   * @param {number[]} ends by partition
+   */
+  async #warnOfDeleted(copies, starts, ends) {
+    const { source, log } = this.#clients
+    const gapped = copies.flatMap(({ partition, position }, at) =>
+      ends[partition] - starts[at].source > position.target - starts[at].target ? { partition, ...starts[at] } : [],
+    )
+    const partitions = gapped.map(({ partition }) => partition)
+    const lows = await offsetsOf(source.batches, this.#topic, partitions, 'logStart')
+    if (gapped.some((start) => lows[start.partition] > start.source))
+      log.warn(`The source has deleted records of topic '${this.#topic}' that may not have been copied yet`)
   }
 
   /** The source's last stable offsets, once the transactions that are open now have ended. */
@@ -175,7 +210,11 @@ export class TopicCopy {
       }
       if (copy.position.target > reached) [reached, reachedAt] = [copy.position.target, Date.now()]
       const waitedMs = Date.now() - reachedAt
-      if (waitedMs > (failure?.type === 'UNKNOWN_TOPIC_OR_PARTITION' ? UNKNOWN_MS : PATIENCE_MS))
+      if (waitedMs > UNKNOWN_MS && failure?.type === 'UNKNOWN_TOPIC_OR_PARTITION') {
+        failure.message = `Topic '${this.#topic}' has been deleted during the copy: ${failure.message}`
+        throw failure
+      }
+      if (waitedMs > PATIENCE_MS)
         throw (
           failure ?? new KafkaJSNonRetriableError(`The target does not keep the offsets of the records in ${copy.name}`)
         )
