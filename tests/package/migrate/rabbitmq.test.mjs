@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict'
 import { after } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
-import { createCluster, migrate } from '../../../dist/sdk/node.js'
+import { connectKafka, createCluster, migrate } from '../../../dist/sdk/node.js'
 import { addressOf, usualApiAddresses } from '../../../www/sdk/node/migrate/rabbitmq/address.js'
 import { matchesTopic } from '../../../www/sdk/node/migrate/rabbitmq/routes.js'
 import { MAIN, MORE, survivesKills } from '../../clients/migrate/rabbitmq/cases.mjs'
 import { apiOf, openSource } from '../../clients/migrate/rabbitmq/support.mjs'
 import { certificate } from '../../support/certificates.mjs'
-import { open, until } from '../../support/node.mjs'
+import { defer, open, until } from '../../support/node.mjs'
+import { serving } from '../../support/proxy.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 const cluster = await createCluster({ brokers: 1, profile: 'lab' })
@@ -43,6 +44,33 @@ testMore('amqps and an https management API work with a private CA', async (t) =
   const options = { from, to: String(listening.amqpUrl), managementUrl: String(listening.managementUrl) }
   await assert.rejects(migrate(options), /self.signed/)
   assert.equal((await migrate({ ...options, ca: String(tls.cert) })).copied.messages, 1)
+})
+
+testMore('an address of the wrong server or protocol is refused, and nothing is written', async (t) => {
+  const source = await openSource(t)
+  await source.client.assertQueue('mixed-up')
+  await source.client.send('', 'mixed-up', ['one'])
+  const { cluster: from } = source
+  const remote = await connectKafka({ brokers: source.listening })
+  defer(t, () => remote.close())
+  const other = await openSource(t)
+  const noApi = await serving(t, (socket) => socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\n\r\n{}')))
+  /** @type {[Partial<import('../../../dist/sdk/node.js').MigrateOptions>, RegExp][]} */
+  const cases = [
+    [{ managementUrl: source.managementUrl }, /managementUrl: belongs to another broker/],
+    [{ sourceManagementUrl: managementUrl }, /sourceManagementUrl: belongs to the RabbitMQ target/],
+    [{ sourceManagementUrl: other.managementUrl }, /sourceManagementUrl: has other queues/],
+    [{ to: source.amqpUrl }, /to: must not be the source's own queue server/],
+    [{ from: remote, to: source.amqpUrl }, /purge them first, but only if the target is not the source's/],
+    [{ managementUrl: `http://${noApi}` }, /a response that is not understood/],
+    [{ managementUrl: managementUrl.replace('http:', 'https:') }, /does not use TLS$/],
+    [{ to: amqpUrl.replace('amqp:', 'amqps:') }, /does not use TLS$/],
+    [{ to: managementUrl.replace('http:', 'amqp:') }, /Is this its port for amqp:/],
+  ]
+  for (const [options, error] of cases)
+    await assert.rejects(migrate({ from, to: amqpUrl, managementUrl: 'none', ...options }), error)
+  assert.equal(await apiOf(target)('GET', 'queues/%2F/mixed-up'), undefined)
+  assert.equal(await source.api('GET', 'exchanges/%2F/tabmq.migrate'), undefined)
 })
 
 test("the management API's address is derived only from the usual ports", () => {

@@ -268,7 +268,7 @@ export const MORE = {
     assert.deepEqual(missing.sort(), ['configure hosted/audit', 'read hosted/shop', 'write hosted/orders'])
     assert.deepEqual(await api('GET', 'queues/hosted'), [])
     await api('PUT', 'permissions/hosted/hosted', ALL)
-    await assert.rejects(move(options), /virtual host 'hosted-2': .* 1 messages? stay/)
+    await assert.rejects(move(options), /virtual host 'hosted-2': .* stays behind with 1 message/)
     const report = await move({ ...options, allowLoss: true })
     assertListed(report.leftOut, 'long', /needs the management API/)
     // Declarations without a type must still work, whatever the target's default is.

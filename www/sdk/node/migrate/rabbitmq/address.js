@@ -72,6 +72,12 @@ export function apiAddressOf(option, given, tls, login = GUEST) {
   return { url: new URL(url.origin + url.pathname.replace(/(\/api)?\/*$/, '/')), username, password, tls }
 }
 
+/** Plain words for an error whose own text is OpenSSL's or the HTTP parser's. @param {{ code?: unknown, message: string }} error */
+export function transportReasonOf({ code, message }) {
+  if (/wrong version number|packet length too long/.test(message)) return 'this port does not use TLS'
+  return String(code).startsWith('HPE_') ? 'this port does not answer with HTTP' : undefined
+}
+
 const inUrl = (/** @type {string} */ host) => (host.includes(':') ? `[${host}]` : host)
 
 /** @param {string} option @param {string} given @param {RegExp} scheme @param {string} example */

@@ -1,7 +1,7 @@
 // A client of RabbitMQ's management API. It uses node:http, because `fetch` takes no private CA.
-import { KafkaJSNonRetriableError } from '../../../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError } from '../../../base/index.js'
 import { httpClient } from './libraries.js'
-import { apiAddressOf, usualApiAddresses } from './address.js'
+import { apiAddressOf, transportReasonOf, usualApiAddresses } from './address.js'
 
 const TIMEOUT_MS = 60_000
 /** For an address that is only a guess. */
@@ -35,7 +35,10 @@ export class Api {
   /** @param {number} [timeout] ms */
   async logIn(timeout) {
     const answer = await this.send('GET', 'whoami', undefined, timeout)
-    const { tags = [] } = /** @type {{ tags?: string[] | string }} */ (this.#parsed('whoami', answer))
+    const { name, tags = [] } = /** @type {{ name?: string, tags?: string[] | string }} */ (
+      this.#parsed('whoami', answer)
+    )
+    if (typeof name !== 'string') throw this.#refusal('GET', 'whoami', answer)
     this.tags = typeof tags === 'string' ? tags.split(',') : tags
     return this
   }
@@ -49,7 +52,23 @@ export class Api {
   /** Undefined if the user may not see it, either. @template T @param {string} path @returns {Promise<T[] | undefined>} */
   async list(path) {
     const answer = await this.send('GET', path)
-    return [401, 403, 404].includes(answer.status) ? undefined : /** @type {T[]} */ (this.#parsed(path, answer))
+    if ([401, 403, 404].includes(answer.status)) return undefined
+    const listed = this.#parsed(path, answer)
+    if (!Array.isArray(listed)) throw this.#refusal('GET', path, answer)
+    return listed
+  }
+
+  /**
+   * False if this is known to be the API of another broker. RabbitMQ lists a new connection only after seconds, and tabmq's
+   * clusters all have one name.
+   * @param {import('./connection.js').Connection} connection
+   */
+  async mayBelongTo(connection) {
+    /** @type {{ cluster_name?: string, product_name?: string }} */ const overview = (await this.get('overview')) ?? {}
+    if (connection.isToTabmq !== (overview.product_name === 'tabmq')) return false
+    // Others see only their own connections, and the two logins may differ.
+    if (connection.isToTabmq) return !this.may('administrator') || connection.isIn(await this.list('connections'))
+    return connection.clusterName === undefined || connection.clusterName === overview.cluster_name
   }
 
   /** Resolves with the response's text. @param {'PUT' | 'POST'} method @param {string} path @param {object} body */
@@ -86,7 +105,7 @@ export class Api {
       return { status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }
     } catch (error) {
       this.#signal.throwIfAborted()
-      const why = error.message || error.code
+      const why = transportReasonOf(error) ?? (error.message || error.code)
       throw new KafkaJSNonRetriableError(`The management API at ${url.origin} can't be reached: ${why}`, {
         cause: error,
       })
@@ -119,19 +138,21 @@ export class Api {
 /**
  * Logs in to the target's API. Without one, `absence` says why.
  * @param {import('./address.js').Address} address @param {string | false | undefined} given
- * @param {string | undefined} clusterName as AMQP has told it @param {AbortSignal} signal
+ * @param {import('./connection.js').Connection} connection to that broker @param {AbortSignal} signal
  * @returns {Promise<{ api?: Api, absence?: string }>}
  */
-export async function findApi(address, given, clusterName, signal) {
+export async function findApi(address, given, connection, signal) {
   if (given === false || given === 'none') return { absence: 'it is switched off' }
-  if (given !== undefined)
-    return { api: await new Api(apiAddressOf('managementUrl', given, address.tls, address), signal).logIn() }
+  if (given !== undefined) {
+    const api = await new Api(apiAddressOf('managementUrl', given, address.tls, address), signal).logIn()
+    if (await api.mayBelongTo(connection)) return { api }
+    throw new TabmqOptionError('managementUrl', 'belongs to another broker than the RabbitMQ target')
+  }
   let absence = 'its address is not known. Give it with --management-url'
   for (const guess of usualApiAddresses(address))
     try {
       const api = await new Api(guess, signal).logIn(GUESS_TIMEOUT_MS)
-      /** @type {{ cluster_name?: string } | undefined} */ const overview = await api.get('overview')
-      if (clusterName === undefined || overview?.cluster_name === clusterName) return { api }
+      if (await api.mayBelongTo(connection)) return { api }
       absence = `${guess.url.origin} belongs to another cluster. Give the address with --management-url`
     } catch (error) {
       signal.throwIfAborted()

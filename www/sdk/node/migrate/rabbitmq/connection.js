@@ -1,13 +1,16 @@
 // A connection to one virtual host of the target. Every wait ends: with the signal, with the connection, or after a time.
+import { randomUUID } from 'node:crypto'
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { within } from '../../../platform/index.js'
-import { shown } from './address.js'
+import { shown, transportReasonOf } from './address.js'
 import { amqplib } from './libraries.js'
 
 const CONNECT_MS = 15_000
 const ANSWER_MS = 60_000
 const BLOCKED_MS = 30_000
 const CLOSE_MS = 10_000
+/** How amqplib fails if the port has another protocol. */
+const NO_AMQP = /^(Frame size \d+ exceeds|Invalid frame|Socket closed abruptly)/
 
 /** AMQP's reply codes. */
 export const [ACCESS_REFUSED, NOT_FOUND, RESOURCE_LOCKED, PRECONDITION_FAILED] = [403, 404, 405, 406]
@@ -26,6 +29,7 @@ export class Connection {
   /** @type {Set<(error: unknown) => void>} */ #waiting = new Set()
   /** @type {unknown} */ #failure
   /** @type {NodeJS.Timeout | undefined} */ #blockTimer
+  /** In the client's properties, by which a management API shows whether it is this broker's. */ id = ''
   /** While a plan is made, a blocked connection is reported at once. */ isPatient = false
 
   /**
@@ -37,18 +41,22 @@ export class Connection {
     const url = { protocol: isSecure ? 'amqps' : 'amqp', hostname: host, port, username, password, heartbeat }
     const opening = new AbortController()
     const giveUp = () => opening.abort()
-    const options = { noDelay: true, signal: opening.signal, clientProperties: { connection_name: 'tabmq migrate' } }
+    const id = randomUUID()
+    const clientProperties = { connection_name: 'tabmq migrate', tabmq_connection: id }
+    const options = { noDelay: true, signal: opening.signal, clientProperties }
     watchers.signal.throwIfAborted()
     watchers.signal.addEventListener('abort', giveUp)
     try {
       const connecting = amqplib().connect({ ...url, vhost: encodeURIComponent(vhost) }, { ...options, ...tls })
       const model = await within(CONNECT_MS, connecting, () => new Error(`no answer in ${CONNECT_MS / 1000} s`))
-      return new Connection(model, `RabbitMQ at ${shown(address)}`, watchers)
+      return Object.assign(new Connection(model, `RabbitMQ at ${shown(address)}`, watchers), { id })
     } catch (error) {
       giveUp()
       watchers.signal.throwIfAborted()
       if (error.code === 530 || /ConnectionOpenOk|NOT.ALLOWED/.test(error.message)) return undefined
-      const text = `Can't connect to RabbitMQ at ${shown(address)} as user '${username}': ${reasonOf(error)}`
+      const hint = NO_AMQP.test(error.message) ? `. Is this its port for ${url.protocol}://?` : ''
+      const why = transportReasonOf(error) ?? reasonOf(error) + hint
+      const text = `Can't connect to RabbitMQ at ${shown(address)} as user '${username}': ${why}`
       throw new KafkaJSNonRetriableError(text, { cause: error })
     } finally {
       watchers.signal.removeEventListener('abort', giveUp)
@@ -76,6 +84,15 @@ export class Connection {
   /** @returns {string | undefined} */
   get clusterName() {
     return this.#model.connection.serverProperties.cluster_name
+  }
+
+  get isToTabmq() {
+    return String(this.#model.connection.serverProperties.information).startsWith('tabmq ')
+  }
+
+  /** @param {unknown} listed tabmq's response to GET /api/connections */
+  isIn(listed) {
+    return Array.isArray(listed) && listed.some((one) => one?.client_properties?.tabmq_connection === this.id)
   }
 
   /** The most bytes of a frame, and so of a message's properties. */

@@ -16,6 +16,8 @@ import { EXCHANGE } from './names.js'
 
 export const NO_LIMIT = { length: Infinity, bytes: Infinity }
 
+export const messagesText = (/** @type {number} */ count) => (count === 1 ? '1 message' : `${count} messages`)
+
 /** In order, without those that the target can't take. @param {Selection} selection @param {Ends} ends @param {Skipped} [skipped] counts these */
 export async function* selected(selection, { backlog, target }, skipped = { tooLarge: 0, tooMany: 0 }) {
   let { length, bytes } = selection.room

@@ -3,7 +3,7 @@ import { TabmqOptionError } from '../../../base/index.js'
 import { addressOf, apiAddressOf } from './address.js'
 import { Api } from './api.js'
 import { Backlog } from './backlog.js'
-import { countOf } from './contents.js'
+import { countOf, messagesText } from './contents.js'
 import { definitionsOf, isUsed, nameIn } from './definitions.js'
 import { addFromMemory } from './running-source.js'
 import {
@@ -70,6 +70,9 @@ class RabbitmqStep {
     for (const name of target.address.ignored)
       this.warnings.push(`The parameter '${name}' of the RabbitMQ URL has no effect.`)
     await target.open(options.managementUrl)
+    const { queues } = /** @type {import('../../../migrate/source.js').OpenSource} */ (source)
+    const own = await queues?.api('GET', '/api/connections').catch(() => undefined)
+    if (target.hasConnections(own?.body)) throw new TabmqOptionError('to', "must not be the source's own queue server")
     const backlog = (this.#backlog = await Backlog.open(source, signal))
     if (!backlog) return void this.warnings.push('The source has no queues, so nothing moves to RabbitMQ.')
     backlog.user = target.onlyUser
@@ -132,7 +135,13 @@ class RabbitmqStep {
     if (url === undefined) return void (source.isLive && this.warnings.unshift(IN_MEMORY))
     if (!source.isLive) throw new TabmqOptionError('sourceManagementUrl', 'works only with a running source')
     const api = new Api(apiAddressOf('sourceManagementUrl', url, ca === undefined ? {} : { ca }), signal)
-    await addFromMemory(await api.logIn(), definitions, backlog, this.leftOut)
+    await api.logIn()
+    if (this.#target.hasConnections(await api.list('connections')))
+      throw new TabmqOptionError(
+        'sourceManagementUrl',
+        'belongs to the RabbitMQ target. Source and target must be two servers',
+      )
+    await addFromMemory(api, definitions, backlog, this.leftOut)
   }
 
   /**
@@ -165,7 +174,7 @@ class RabbitmqStep {
       if (obstacle) {
         let count = 0
         for (const { id } of [...vhost.queues, ...vhost.exchanges]) count += id ? await countOf(id, backlog) : 0
-        const text = `the user has no access to it on the target, so its ${count} messages stay behind. Creating it ${obstacle}`
+        const text = `the user has no access to it on the target, so it stays behind with ${messagesText(count)}. Creating it ${obstacle}`
         const losesMessages = count > 0 || vhost.queues.some(({ topic }) => topic)
         this.leftOut.push({ kind: 'virtual host', name, text, losesMessages })
         continue

@@ -1,6 +1,6 @@
 // Plans, copies and verifies the messages of one queue or stream, or those that wait in a delayed exchange.
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
-import { NO_LIMIT, countOf, selected, survey } from './contents.js'
+import { NO_LIMIT, countOf, messagesText, selected, survey } from './contents.js'
 import { LAG_MS, copy, countsOf, settled } from './copy.js'
 import { nameIn } from './definitions.js'
 import { EXCHANGE } from './names.js'
@@ -24,7 +24,6 @@ const START_OVER = 'Remove the cause, delete the queue there, and run this again
  */
 
 /** @type {QueueState} */ const UNTOUCHED = { cursors: {}, copied: 0, bytes: 0, held: 0 }
-const messages = (/** @type {number} */ count) => (count === 1 ? '1 message' : `${count} messages`)
 
 export class QueueMove {
   /** The messages that this run copies. */ count = 0
@@ -85,14 +84,17 @@ export class QueueMove {
       const what =
         counts.consumerCount > 0
           ? 'consumers on the target. Stop them'
-          : `${messages(length - held)} of its own on the target. Consume or purge them`
-      topology.conflict('queue', queue.name, `has ${what} first`)
+          : `${messagesText(length - held)} of its own on the target. Consume or purge them`
+      // AMQP does not tell which tabmq this is, and purging the source would lose the messages.
+      const mayBeSource = !stored && target.isTabmq && this.#context.source.isLive
+      const caution = mayBeSource ? ", but only if the target is not the source's own queue server" : ''
+      topology.conflict('queue', queue.name, `has ${what} first${caution}`)
     } else if (!isFinished && length < held && !isStream && !this.isLate)
-      this.#warn(`has ${messages(held - length)} fewer on the target than were copied. They are not copied again`)
+      this.#warn(`has ${messagesText(held - length)} fewer on the target than were copied. They are not copied again`)
     if (rerouted > 0) {
       await topology.need('write', 'Queue', queue.name)
       this.#warn(
-        `gets ${messages(rerouted)} through the exchange '${EXCHANGE}', which consumers see instead of the original one. The routing keys are kept`,
+        `gets ${messagesText(rerouted)} through the exchange '${EXCHANGE}', which consumers see instead of the original one. The routing keys are kept`,
       )
     }
     if (limits.expires < Infinity && this.count > 0)
@@ -172,7 +174,7 @@ export class QueueMove {
     if (counts.messageCount >= wanted || !isSteady()) return counts.messageCount
     await progress.save(this.key, { ...this.state, isShort: true })
     throw new KafkaJSNonRetriableError(
-      `The queue '${this.#name}' has ${messages(counts.messageCount)} on the target instead of ${wanted}. A client has taken the others, or a policy has dropped them. ${START_OVER}.`,
+      `The queue '${this.#name}' has ${messagesText(counts.messageCount)} on the target instead of ${wanted}. A client has taken the others, or a policy has dropped them. ${START_OVER}.`,
     )
   }
 
@@ -224,7 +226,7 @@ export class QueueMove {
     const count = spans.some(isTakenTwice) ? await countOf(this.#queue.id, backlog, cursors) : 0
     if (count === 0) return
     this.#selection.id = undefined
-    const text = `has ${messages(count)} that can't be told from records of '${topic}' that were copied before`
+    const text = `has ${messagesText(count)} that can't be told from records of '${topic}' that were copied before`
     target.findings.leftOut.push({ kind: 'queue', name: this.#name, text, losesMessages: true })
   }
 
@@ -306,5 +308,6 @@ function reportSurvey({ tooLarge, tooMany, otherUsers, openWireBodies }, target,
     ],
   ]
   for (const [count, losesMessages, text] of omissions)
-    if (count > 0) target.findings.leftOut.push({ kind, name, text: `has ${messages(count)} ${text}`, losesMessages })
+    if (count > 0)
+      target.findings.leftOut.push({ kind, name, text: `has ${messagesText(count)} ${text}`, losesMessages })
 }

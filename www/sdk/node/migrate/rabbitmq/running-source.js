@@ -2,6 +2,7 @@
 // management API shows them without delivering anything.
 import { TabmqOptionError } from '../../../base/index.js'
 import { pathOf } from './api.js'
+import { messagesText } from './contents.js'
 import { bindingOfJson, fromJson, nameIn } from './definitions.js'
 
 /** The ids of one request. */
@@ -30,7 +31,14 @@ export async function addFromMemory(api, definitions, backlog, leftOut) {
     )
     const listed = all?.filter((queue) => !queue.kafka_only)
     const stored = new Map(vhost.queues.map((queue) => [queue.name, queue]))
-    if (!listed || listed.some(({ name, durable }) => durable && !stored.has(name)))
+    const names = new Set(all?.map(({ name }) => name))
+    // Other queues may have gone by themselves since the journal was read.
+    const lasting = vhost.queues.filter((queue) => !queue.auto_delete && !queue.is_of_shovel && queue.type !== 'stream')
+    if (
+      !listed ||
+      listed.some(({ name, durable }) => durable && !stored.has(name)) ||
+      lasting.some(({ name }) => !names.has(name))
+    )
       throw new TabmqOptionError(
         'sourceManagementUrl',
         'has other queues than the source. Is it that of another server?',
@@ -39,7 +47,7 @@ export async function addFromMemory(api, definitions, backlog, leftOut) {
       const leaveOut = (/** @type {string} */ text, /** @type {boolean} */ losesMessages) =>
         leftOut.push({ kind: 'queue', name: nameIn(vhost, one.name), text, losesMessages })
       if (one.exclusive) {
-        leaveOut(`is exclusive, and ends with its connection, as do its ${one.messages} messages`, false)
+        leaveOut(`is exclusive, and ends with its connection, which drops ${messagesText(one.messages)}`, false)
         continue
       }
       // The ids of the journal's queues come from the clock, and are far larger.

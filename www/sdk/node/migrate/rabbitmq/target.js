@@ -37,7 +37,7 @@ export class Target {
     const own = await this.connect(address.vhost)
     // An administrator may name a virtual host that is still to be made.
     const home = own ?? (await this.connect('/'))
-    if (home) Object.assign(this, await findApi(address, managementUrl, home.clusterName, this.signal))
+    if (home) Object.assign(this, await findApi(address, managementUrl, home, this.signal))
     if (!home || (!own && !this.api?.may('administrator'))) {
       const who = `the user '${address.username}' has no access to it`
       throw new KafkaJSNonRetriableError(
@@ -50,6 +50,15 @@ export class Target {
       await this.api?.list('vhosts')
     this.vhosts = new Map(vhosts?.map((vhost) => [vhost.name, vhost]))
     this.onlyUser = (await mayImpersonate(home)) ? undefined : address.username
+  }
+
+  get isTabmq() {
+    return this.#homeConnection.isToTabmq
+  }
+
+  /** @param {unknown} listed a tabmq's response to GET /api/connections */
+  hasConnections(listed) {
+    return this.#homeConnection.isIn(listed)
   }
 
   /** Undefined if the virtual host is missing, or the user has no access to it. @param {string} vhost */

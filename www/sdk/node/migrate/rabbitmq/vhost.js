@@ -7,7 +7,7 @@
 // 4. The messages that expire or are delayed, which need those to be routed on.
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { pathOf } from './api.js'
-import { countOf } from './contents.js'
+import { countOf, messagesText } from './contents.js'
 import { isBuiltIn, nameIn } from './definitions.js'
 import { EXCHANGE, NOWHERE, RECEIPTS, RECORDS } from './names.js'
 import { limitsOf, policyOf, shieldFrom, withoutRefusedKeys } from './policies.js'
@@ -89,7 +89,7 @@ export class VhostMove {
         this.#leaveOut(
           'queue',
           queue.name,
-          `drops its ${expiring} expiring messages, because the policy '${lost.name}' with its dead-letter exchange does not move`,
+          `drops ${messagesText(expiring)} on expiry, because the policy '${lost.name}' with its dead-letter exchange does not move`,
           true,
         )
     }
@@ -190,7 +190,7 @@ export class VhostMove {
     /** @param {string} kind @param {{ name: string, id?: number | null }} holder @param {string} text */
     const leaveOut = async (kind, { name, id }, text) => {
       const count = id ? await countOf(id, backlog) : 0
-      this.#leaveOut(kind, name, count > 0 ? `${text}. Its ${count} messages stay behind` : text, count > 0)
+      this.#leaveOut(kind, name, count > 0 ? `${text}. It stays behind with ${messagesText(count)}` : text, count > 0)
     }
     // The source may have been the target of a migration.
     const isOwn = (/** @type {string} */ name) => [EXCHANGE, RECORDS, RECEIPTS].includes(name)
