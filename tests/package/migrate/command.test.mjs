@@ -53,7 +53,7 @@ test('the command logs in to both clusters, prints its plan, and migrates', asyn
   const done = await run('--topic', 'orders')
   assert.equal(done.status, 0, done.err)
   assert.match(done.out, /^Migrated and verified: 3 records, the offsets of 1 group\.\n\nNext:/m)
-  assert.match(done.err, /^copying topics: 3 of 3 \(100%\)$/m)
+  assert.match(done.err, /^copying topics: 3 of 3 records \(100%\)$/m)
   assert.doesNotMatch(JSON.stringify([blocked, done]), /secret-|u001b/)
 })
 

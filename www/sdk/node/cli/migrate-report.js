@@ -1,4 +1,5 @@
 // The texts of `npx tabmq migrate`: the plan, the progress, and the report.
+import { JOURNAL_TOPIC } from '../../base/index.js'
 import { printable } from './arguments.js'
 
 /** A table with more rows of one kind shows only their first ones. `--json` has all. */
@@ -8,6 +9,7 @@ const NAMES_MAX = 10
 /** The time between two lines of progress on a terminal and in a log file, in ms. */
 const [TERMINAL_MS, LOG_MS] = [100, 2000]
 const ACTIONS = { create: 'create', reuse: 'use existing', resume: 'resume', none: 'up to date' }
+/** @type {Record<string, string | undefined>} */ const UNITS = { topics: 'records', queues: 'messages' }
 const SIDES = { source: 'the source', kafka: 'Kafka', rabbitmq: 'RabbitMQ' }
 
 /**
@@ -67,7 +69,9 @@ function table(items) {
     totals.set(kind, total)
     const bound = (/** @type {string} */ unit) =>
       kind === 'topic' && unit === 'records' && counts[unit] ? 'up to ' : ''
-    const amounts = Object.entries(counts).map(([unit, count]) => bound(unit) + counted(count, unit))
+    // What is left to copy would read as the size.
+    const sizes = Object.entries(counts).filter(([, count]) => action !== 'none' || count > 0)
+    const amounts = sizes.map(([unit, count]) => bound(unit) + counted(count, unit))
     return total > ROWS_MAX ? [] : [[ACTIONS[action], kind, name, amounts.join(', ')]]
   })
   // One long name must not push all other rows aside.
@@ -103,7 +107,12 @@ function findingLines(findings) {
 
 /** @param {Plan['missingPermissions']} missing */
 function permissionLines(missing) {
-  const lines = missing.map(({ operation, resourceType, name }) => `${operation} on ${resourceType} '${name}'`)
+  /** @type {Map<string, string[]>} */ const operations = new Map()
+  for (const { operation, resourceType, name } of missing) {
+    const resource = `${resourceType} '${name}'`
+    operations.set(resource, [...(operations.get(resource) ?? []), operation])
+  }
+  const lines = [...operations].map(([resource, names]) => `${names.join(', ')} on ${resource}`)
   const isForProgress = missing.some(
     ({ resourceType, name }) => resourceType !== 'Topic' && name.startsWith('tabmq-migrate.'),
   )
@@ -134,7 +143,7 @@ export function reportText({ copied, items, warnings }, warned, flags) {
     ...warnings.flatMap((warning) => (warned.has(warning) ? [] : `warning: ${warning}`)),
     `Migrated and verified: ${isIdle ? 'nothing was left to do' : parts.join(', ') || 'nothing'}.`,
     ...section('Next', [
-      ...(warnings.length > 0 ? [`Read the ${counted(warnings.length, 'warnings')} above.`] : []),
+      ...(warnings.length > 0 ? [`Read the ${warnings.length > 1 ? 'warnings' : 'warning'} above.`] : []),
       ...(source
         ? ['If applications still use the source, stop them and run this command again to copy the rest.']
         : []),
@@ -178,7 +187,10 @@ export class ProgressLine {
     if (phase !== 'opening' && of === 0) return
     const { isTTY, columns } = this.#stream
     const activity = `${phase} ${step}`
-    const amount = `${digits(done)} of ${digits(of)} (${Math.floor((100 * done) / of)}%)`
+    const total = UNITS[step] ? counted(of, UNITS[step]) : digits(of)
+    const share = `${Math.floor((100 * done) / of)}%`
+    // The journal is counted in its entries, which are neither queues nor messages.
+    const amount = name === JOURNAL_TOPIC ? share : `${digits(done)} of ${total} (${share})`
     const text = shown(phase === 'opening' ? (name ?? activity) : `${activity}: ${amount}`)
     const isComplete = of > 0 && done >= of
     const isDue = performance.now() - this.#last.at >= (isTTY ? TERMINAL_MS : LOG_MS)

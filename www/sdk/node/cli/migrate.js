@@ -3,6 +3,7 @@ import { constants } from 'node:os'
 import { connectKafka, logLevel, migrate } from '../../index.js'
 import { messageOf } from '../../base/index.js'
 import { flagOf } from './arguments.js'
+import { connectionFailure } from './login-flags.js'
 import { FLAGS, flagsOf } from './migrate-flags.js'
 import { ProgressLine, planText, reportText, shown } from './migrate-report.js'
 import { watchNpx } from './npx.js'
@@ -91,14 +92,7 @@ class Command {
       if (error.mechanisms)
         throw new Error(`${argument}: the cluster wants a login (${error.mechanisms.join(', ')}). Add --${prefix}user`)
       const isLogin = error.name === 'KafkaJSSASLAuthenticationError'
-      const hint = /self.signed|unable to verify|local issuer/.test(error.message)
-        ? `. For a private CA, add --${prefix}ca`
-        : ''
-      // The advice of `connectKafka` names its options, not this command's flags.
-      const reason = error.message
-        .replace(/set \S+(?: true)?, or start npx tabmq pipe with --/, `add --${prefix}`)
-        .replace(/\. For a slow link, .*/, '')
-      throw new Error(`${isLogin ? `--${prefix}user` : argument}: ${reason}${hint}`)
+      throw new Error(`${isLogin ? `--${prefix}user` : argument}: ${connectionFailure(error, prefix)}`)
     })
     this.#connections.push(kafka)
     return kafka
