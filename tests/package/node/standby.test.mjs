@@ -91,6 +91,19 @@ testMore('a standby has closed ports, and one that was stopped and replaced wait
   await until('it is active again', first.isActive)
 })
 
+testMore('a standby whose journal is deleted says why it starts again', async (t) => {
+  const { cluster, options } = await journalOf(t)
+  const active = await server(t, ...options, ...PATIENT, '--standby')
+  await until('it is active', active.isActive)
+  const { channel } = await client(t, active.url())
+  await cluster
+    .kafka()
+    .admin()
+    .deleteTopics({ topics: ['__queues'] })
+  await assert.rejects(publish(channel, 'orders', ['one']))
+  await until('it says why', () => /starts again, because .* or it was deleted/.test(active.printed.err))
+})
+
 testMore('a command that fails to start leaves the running one alone', async (t) => {
   const { journal, options } = await journalOf(t)
   const first = await server(t, ...options, ...PATIENT)

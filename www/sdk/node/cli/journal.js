@@ -35,6 +35,7 @@ export class JournalCommand {
   /** The ports that were in use at the start, until the active server's are known. @type {number[]} */ #busy = []
   #hasFollowed = false
   #isServing = false
+  #wasActive = false
   /** @type {string | undefined} */ #lastLine
 
   /** @param {Settings} settings */
@@ -98,6 +99,10 @@ export class JournalCommand {
   /** @param {import('../../amqp/messages.js').StateChange} change */
   #changed({ state, reason = '' }) {
     if (state === 'failed') refuse(`the queue server has failed: ${reason}`, 1)
+    // Else a server whose journal was deleted would come back empty without a word.
+    if (state === 'loading' && this.#wasActive && reason)
+      console.error(`tabmq: the queue server starts again, because ${printable(reason)}`)
+    this.#wasActive = state === 'running' || state === 'blocked'
     if (state !== 'standby') return
     this.#hasFollowed ||= FOLLOWS.test(reason)
     const shared = portsIn(reason)
