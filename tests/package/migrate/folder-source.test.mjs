@@ -120,6 +120,7 @@ testMore('a folder that is in use, or is opened meanwhile, is refused', async (t
 test('a path that is no source is refused, and nothing is created', async (t) => {
   const [empty, to] = [scratch(t), await openOne(t)]
   await assert.rejects(migrate({ from: join(empty, 'none'), to }), /none does not exist/)
+  await assert.rejects(migrate({ from: 'amqp://ann:secret@localhost', to }), { message: /^from: is an address[^@]*$/ })
   await assert.rejects(migrate({ from: empty, to }), /is not a data folder of tabmq/)
   assert.deepEqual(fs.readdirSync(empty), [])
   fs.writeFileSync(join(empty, 'tabmq.json'), '{"format":"tabmq","version":99}')

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { KafkaJSNonRetriableError } from '../../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, placeAt } from '../../base/index.js'
 import { SnapshotFile } from './snapshot-file.js'
 import { SourceFolder } from './source-folder.js'
 
@@ -15,6 +15,9 @@ export async function openPath(given) {
     if (stat.isFile()) return new SnapshotFile(path)
   } catch (error) {
     if (!error.syscall) throw error
+    // An address may have a password, so the error does not repeat it.
+    if (error.path === path && typeof given === 'string' && (placeAt(given) || /:\/\/|:[^/\\]*@/.test(given)))
+      throw new TabmqOptionError('from', 'is an address. For a running cluster, pass what connectKafka returns')
     const why = ['ENOENT', 'ENOTDIR'].includes(error.code) ? 'does not exist' : `can't be read: ${error.message}`
     throw new KafkaJSNonRetriableError(`The source ${path} ${why}.`, { cause: error })
   }
