@@ -4,18 +4,18 @@ import { JOURNAL_TOPIC, KafkaJSNonRetriableError, TabmqOptionError } from '../ba
 import { asking, closingForMany, planRabbitmq } from '../platform/index.js'
 import { withAdmin } from './admins.js'
 import { joined, noFindings } from './findings.js'
-import { planGroups } from './groups.js'
+import { planGroups } from './groups/plan.js'
 import { planJournal } from './journal/index.js'
 import { optionsOf } from './options.js'
-import { openSource } from './source.js'
-import { planTopics, selectTopics } from './topics.js'
+import { openSource } from './source/open.js'
+import { planTopics, selectTopics } from './topics/plan.js'
 
 /** The error for a plan that can't run names this many of its reasons. */
 const REASONS_SHOWN = 5
 
 /**
  * @typedef {import('./step.js').Step} Step
- * @typedef {import('./source.js').OpenSource} Source
+ * @typedef {import('./source/open.js').OpenSource} Source
  * @typedef {import('./options.js').Options} Options
  * @typedef {import('../index.js').MigrationPlan} Plan
  */

@@ -111,7 +111,7 @@ export function laterMessages(gained) {
 
 /**
  * What only the memory of a running server has. The numbers are known if this process has its queues open, and they are quiet.
- * @param {Pick<import('../source.js').OpenSource, 'isLive' | 'queues'>} source @param {JournalReader} journal @returns {Promise<Omission[]>}
+ * @param {Pick<import('../source/open.js').OpenSource, 'isLive' | 'queues'>} source @param {JournalReader} journal @returns {Promise<Omission[]>}
  */
 export async function onlyInMemory(source, journal) {
   if (!source.isLive) return []

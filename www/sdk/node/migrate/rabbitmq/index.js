@@ -70,7 +70,7 @@ class RabbitmqStep {
     for (const name of target.address.ignored)
       this.warnings.push(`The parameter '${name}' of the RabbitMQ URL has no effect.`)
     await target.open(options.managementUrl)
-    const { queues } = /** @type {import('../../../migrate/source.js').OpenSource} */ (source)
+    const { queues } = /** @type {import('../../../migrate/source/open.js').OpenSource} */ (source)
     const own = await queues?.api('GET', '/api/connections').catch(() => undefined)
     if (target.hasConnections(own?.body)) throw new TabmqOptionError('to', "must not be the source's own queue server")
     const backlog = (this.#backlog = await Backlog.open(source, signal))

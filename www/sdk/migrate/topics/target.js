@@ -1,9 +1,9 @@
 // Creates topics on the target and changes their configs, within what its policy allows.
-import { ConfigResourceTypes } from '../base/index.js'
-import { askAllUntil } from '../kafka/index.js'
-import { REFUSALS, acceptedForm, effectiveConfigs, entriesOf, refusalOf, topicSpecOf } from '../remote/index.js'
-import { withAdmin } from './admins.js'
-import { differing } from './topic-configs.js'
+import { ConfigResourceTypes } from '../../base/index.js'
+import { askAllUntil } from '../../kafka/index.js'
+import { REFUSALS, acceptedForm, effectiveConfigs, entriesOf, refusalOf, topicSpecOf } from '../../remote/index.js'
+import { withAdmin } from '../admins.js'
+import { differing } from './configs.js'
 
 /** So many replicas survive the loss of one broker with `min.insync.replicas=2`. */
 const USUAL_REPLICAS = 3
@@ -11,9 +11,9 @@ const USUAL_REPLICAS = 3
 const [TOPICS_AT_ONCE, PARTITIONS_AT_ONCE] = [100, 2000]
 
 /**
- * @typedef {import('./admins.js').Admin} Admin
- * @typedef {import('../remote/topic-policy.js').Spec} Spec
- * @typedef {import('../remote/topic-policy.js').Accepted} Accepted
+ * @typedef {import('../admins.js').Admin} Admin
+ * @typedef {import('../../remote/topic-policy.js').Spec} Spec
+ * @typedef {import('../../remote/topic-policy.js').Accepted} Accepted
  */
 
 export class TargetTopics {
@@ -23,14 +23,14 @@ export class TargetTopics {
   /** For new topics. A policy may replace the first choice. */ replicationFactor
   /** What the policy has made of each set of configs. @type {Map<string, Promise<Accepted>>} */ #accepted = new Map()
 
-  /** @param {import('./step.js').Kafka} kafka @param {number | undefined} replicationFactor @param {AbortSignal} signal */
+  /** @param {import('../step.js').Kafka} kafka @param {number | undefined} replicationFactor @param {AbortSignal} signal */
   static async open(kafka, replicationFactor, signal) {
     const { brokers } = await withAdmin(kafka, signal, (admin) => admin.describeCluster())
     const factor = replicationFactor ?? Math.min(USUAL_REPLICAS, brokers.length)
     return new TargetTopics(kafka, signal, factor, replicationFactor !== undefined)
   }
 
-  /** @param {import('./step.js').Kafka} kafka @param {AbortSignal} signal @param {number} factor @param {boolean} isGiven */
+  /** @param {import('../step.js').Kafka} kafka @param {AbortSignal} signal @param {number} factor @param {boolean} isGiven */
   constructor(kafka, signal, factor, isGiven) {
     this.#kafka = kafka
     this.#signal = signal
@@ -85,7 +85,7 @@ export class TargetTopics {
 
 /**
  * Sets configs of a topic, and resolves when all brokers apply them.
- * @param {Admin} admin @param {string} topic @param {import('./topic-configs.js').Configs} configs
+ * @param {Admin} admin @param {string} topic @param {import('./configs.js').Configs} configs
  */
 export async function alterTopic(admin, topic, configs) {
   const resources = [{ type: ConfigResourceTypes.TOPIC, name: topic, configEntries: entriesOf(configs) }]

@@ -6,12 +6,12 @@
 //   version   1
 //   from      the source's offset, of which the committed one is the translation
 //   replaces  the group's earlier offset, or -1. Present only until the group is known to have the new one
-import { ConfigResourceTypes, KafkaJSNonRetriableError, NewerStateError, fieldsOf } from '../base/index.js'
-import { askUntil, ownConfigs } from '../kafka/index.js'
-import { entriesOf } from '../remote/index.js'
-import { noFindings } from './findings.js'
-import { accessTo } from './permissions.js'
-import { differing, listed, picked } from './topic-configs.js'
+import { ConfigResourceTypes, KafkaJSNonRetriableError, NewerStateError, fieldsOf } from '../../base/index.js'
+import { askUntil, ownConfigs } from '../../kafka/index.js'
+import { entriesOf } from '../../remote/index.js'
+import { noFindings } from '../findings.js'
+import { accessTo } from '../permissions.js'
+import { differing, listed, picked } from '../topics/configs.js'
 
 const VERSION = 1
 const { GROUP } = ConfigResourceTypes
@@ -23,8 +23,8 @@ const METADATA_LENGTH = 4096
 
 /**
  * @typedef {'group' | 'share group'} Kind
- * @typedef {import('./admins.js').Admin} Admin
- * @typedef {import('./topic-move.js').Admins} Admins
+ * @typedef {import('../admins.js').Admin} Admin
+ * @typedef {import('../topics/move.js').Admins} Admins
  * @typedef {{ topic: string, partition: number, offset: number, metadata: string | null }} Commit
  * @typedef {Object} Position of the group in one partition
  * @property {string} topic
@@ -44,12 +44,12 @@ export class GroupMove {
   #kind
   #progressGroup
   #hasBegun = false
-  /** Those that the target lacks. @type {import('./topic-configs.js').Configs} */ #configs = {}
+  /** Those that the target lacks. @type {import('../topics/configs.js').Configs} */ #configs = {}
   /** @type {Position[]} */ positions = []
 
   /**
-   * @param {{ isLive: boolean, topics: import('./step.js').MovedTopics, onTarget: Map<string, Kind>,
-   *   log: import('../kafka/common/logger.js').Logger }} shared
+   * @param {{ isLive: boolean, topics: import('../step.js').MovedTopics, onTarget: Map<string, Kind>,
+   *   log: import('../../kafka/common/logger.js').Logger }} shared
    * @param {string} name @param {Kind | undefined} kind undefined if the group has only configs
    */
   constructor(shared, name, kind) {
@@ -238,7 +238,7 @@ export class GroupMove {
       await target.setOffsets({ groupId: this.#progressGroup, topic, partitions })
   }
 
-  /** Resolves with a text for each config that does not move. @param {Admin} target @param {import('./topic-configs.js').Configs} wanted */
+  /** Resolves with a text for each config that does not move. @param {Admin} target @param {import('../topics/configs.js').Configs} wanted */
   async #planConfigs(target, wanted) {
     const own = await ownConfigs(target, GROUP, this.name).catch(unlessLacking(undefined))
     if (!own) return [`the target has no group configs, such as ${listed(wanted)}`]
@@ -258,7 +258,7 @@ export class GroupMove {
     return texts
   }
 
-  /** @param {Admin} target @param {import('./topic-configs.js').Configs} configs */
+  /** @param {Admin} target @param {import('../topics/configs.js').Configs} configs */
   #alter(target, configs, validateOnly = false) {
     return target.alterConfigs({
       resources: [{ type: GROUP, name: this.name, configEntries: entriesOf(configs) }],

@@ -1,21 +1,21 @@
 // The step that moves topics with their configs and records.
-import { JOURNAL_TOPIC, TabmqOptionError } from '../base/index.js'
-import { BatchReader } from '../kafka/index.js'
-import { RESTORE_TOPIC } from '../files/index.js'
-import { RecordCopier } from '../remote/index.js'
-import { mapWithAdmins, withAdmin } from './admins.js'
-import { joined, noFindings } from './findings.js'
-import { missingOn } from './permissions.js'
-import { watchTopics } from './source-topics.js'
-import { TargetTopics } from './target-topics.js'
-import { TopicMove } from './topic-move.js'
+import { JOURNAL_TOPIC, TabmqOptionError } from '../../base/index.js'
+import { BatchReader } from '../../kafka/index.js'
+import { RESTORE_TOPIC } from '../../files/index.js'
+import { RecordCopier } from '../../remote/index.js'
+import { mapWithAdmins, withAdmin } from '../admins.js'
+import { joined, noFindings } from '../findings.js'
+import { missingOn } from '../permissions.js'
+import { watchTopics } from './source.js'
+import { TargetTopics } from './target.js'
+import { TopicMove } from './move.js'
 
 /** The copier limits the partitions in flight. This limits the topics that wait for it. */
 const TOPICS_AT_ONCE = 16
 
 /**
  * The source's topics that move, and the `others`. Internal ones are in neither list.
- * @param {import('./step.js').Source} source @param {string[] | undefined} wanted @param {AbortSignal} signal
+ * @param {import('../step.js').Source} source @param {string[] | undefined} wanted @param {AbortSignal} signal
  */
 export async function selectTopics(source, wanted, signal) {
   const { topics } = await withAdmin(source.kafka, signal, (admin) => admin.describeTopics())
@@ -38,8 +38,8 @@ export async function selectTopics(source, wanted, signal) {
 }
 
 /**
- * @param {Omit<import('./step.js').Context<import('./step.js').Kafka>, 'topics'>} context @param {string[]} names
- * @returns {Promise<import('./step.js').Step & { topics: import('./step.js').MovedTopics }>}
+ * @param {Omit<import('../step.js').Context<import('../step.js').Kafka>, 'topics'>} context @param {string[]} names
+ * @returns {Promise<import('../step.js').Step & { topics: import('../step.js').MovedTopics }>}
  */
 export async function planTopics(context, names) {
   const { source, target: kafka, options, signal, log } = context
@@ -123,7 +123,7 @@ export async function planTopics(context, names) {
 
 /**
  * Works on several topics at a time, and adds up their progress.
- * @param {TopicMove[]} moves @param {import('./step.js').Watching['onProgress']} onProgress
+ * @param {TopicMove[]} moves @param {import('../step.js').Watching['onProgress']} onProgress
  * @param {(move: TopicMove) => number} sizeOf @param {(move: TopicMove, tell: (done: number) => void) => Promise<void>} work
  */
 async function forEachTopic(moves, onProgress, sizeOf, work) {

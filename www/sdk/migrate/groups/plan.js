@@ -1,16 +1,16 @@
 // The step that moves the offsets and configs of consumer groups and share groups.
-import { ConfigResourceTypes, TabmqOptionError } from '../base/index.js'
-import { markersWritten } from '../files/index.js'
-import { mapWithAdmins, withAdmin } from './admins.js'
-import { joined, noFindings } from './findings.js'
-import { GroupMove } from './group-move.js'
+import { ConfigResourceTypes, TabmqOptionError } from '../../base/index.js'
+import { markersWritten } from '../../files/index.js'
+import { mapWithAdmins, withAdmin } from '../admins.js'
+import { joined, noFindings } from '../findings.js'
+import { GroupMove } from './move.js'
 
 /** These groups hold the progress of a copy into the source. Their offsets belong to another cluster. */
 const PROGRESS_GROUP = /^tabmq-migrate\.|^mirror\..+\.[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
 
 /**
  * Reads the source's offsets. The records are copied later, so they include all that a group has read.
- * @param {import('./step.js').Context<import('./step.js').Kafka>} context @returns {Promise<import('./step.js').Step>}
+ * @param {import('../step.js').Context<import('../step.js').Kafka>} context @returns {Promise<import('../step.js').Step>}
  */
 export async function planGroups(context) {
   const { source, target, topics, options, signal } = context
@@ -30,7 +30,7 @@ export async function planGroups(context) {
     if (found[at].items.length + found[at].leftOut.length === 0)
       own.warnings.push(`Group '${name}' has no offsets in the topics that move`)
 
-  /** @template T @param {import('./step.js').Watching} watching @param {(move: GroupMove, admins: import('./topic-move.js').Admins) => Promise<T>} work */
+  /** @template T @param {import('../step.js').Watching} watching @param {(move: GroupMove, admins: import('../topics/move.js').Admins) => Promise<T>} work */
   const forEach = ({ onProgress }, work) => {
     let done = 0
     return mapWithAdmins(context, moves, async (move, admins) => {
@@ -53,7 +53,7 @@ export async function planGroups(context) {
   }
 }
 
-/** @param {import('./admins.js').Admin} admin @returns {Promise<Map<string, import('./group-move.js').Kind>>} */
+/** @param {import('../admins.js').Admin} admin @returns {Promise<Map<string, import('./move.js').Kind>>} */
 async function groupKinds(admin) {
   const { groups } = await admin.listGroups()
   return new Map(
@@ -61,7 +61,7 @@ async function groupKinds(admin) {
   )
 }
 
-/** A group that has only configs has no kind. @param {import('./step.js').Context<unknown>} context */
+/** A group that has only configs has no kind. @param {import('../step.js').Context<unknown>} context */
 function sourceGroups({ source, signal }) {
   return withAdmin(source.kafka, signal, async (admin) => {
     // Offsets that a transaction has committed appear with its markers. Another Kafka may lack or deny these calls.
@@ -71,7 +71,7 @@ function sourceGroups({ source, signal }) {
     }
     await markersWritten(admin, signal).catch(optional)
     const configured = await admin.listConfigResources({ type: ConfigResourceTypes.GROUP }).catch(optional)
-    /** @type {Map<string, import('./group-move.js').Kind | undefined>} */
+    /** @type {Map<string, import('./move.js').Kind | undefined>} */
     const groups = new Map(configured.map((name) => [name, undefined]))
     for (const [name, kind] of await groupKinds(admin)) groups.set(name, kind)
     return groups
@@ -80,7 +80,7 @@ function sourceGroups({ source, signal }) {
 
 /**
  * Sets each position's `to`, with one call for each partition.
- * @param {import('./step.js').MovedTopics} topics @param {import('./group-move.js').Position[]} positions
+ * @param {import('../step.js').MovedTopics} topics @param {import('./move.js').Position[]} positions
  */
 async function translate(topics, positions) {
   /** @type {Map<string, typeof positions>} */ const byPartition = new Map()

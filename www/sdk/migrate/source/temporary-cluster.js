@@ -1,7 +1,7 @@
 // A private cluster that is removed when it is closed: in a temporary folder in Node, and in memory in a page.
-import { INT_MAX, KafkaJSNonRetriableError, TEMPORARY } from '../base/index.js'
-import { closingForMany, temporaryFolder } from '../platform/index.js'
-import { createCluster } from '../tabs/index.js'
+import { INT_MAX, KafkaJSNonRetriableError, TEMPORARY } from '../../base/index.js'
+import { closingForMany, temporaryFolder } from '../../platform/index.js'
+import { createCluster } from '../../tabs/index.js'
 
 /** 24 days, which is the longest timer. */
 const NEVER_MS = INT_MAX
@@ -29,8 +29,8 @@ const LENIENT = {
 
 /**
  * @typedef {Object} TemporaryCluster
- * @property {import('../index.js').Cluster & Pick<import('../tabs/cluster-tab.js').ClusterTab, 'model'>} cluster
- * @property {import('../node/migrate/temporary-folder.js').TemporaryFolder | undefined} folder in Node
+ * @property {import('../../index.js').Cluster & Pick<import('../../tabs/cluster-tab.js').ClusterTab, 'model'>} cluster
+ * @property {import('../../node/migrate/temporary-folder.js').TemporaryFolder | undefined} folder in Node
  * @property {AbortSignal} failed aborted, with the error, when the cluster can't be used any more. It is then closed.
  * @property {(error: Error) => void} fail
  * @property {() => Promise<void>} close
@@ -38,8 +38,8 @@ const LENIENT = {
 
 /**
  * Without `source`, the cluster is empty and has one broker.
- * @param {{ signal?: AbortSignal | undefined, source?: import('../node/migrate/source-folder.js').SourceFolder,
- *   onEvent?: (event: import('../events.js').ClusterEvent) => void }} [options] `signal` ends only the opening.
+ * @param {{ signal?: AbortSignal | undefined, source?: import('../../node/migrate/source-folder.js').SourceFolder,
+ *   onEvent?: (event: import('../../events.js').ClusterEvent) => void }} [options] `signal` ends only the opening.
  *   `source`: a data folder, of which the cluster is an overlay. `onEvent` gets the events from the start.
  * @returns {Promise<TemporaryCluster>}
  */
@@ -50,7 +50,7 @@ export async function openTemporaryCluster({ signal, source, onEvent } = {}) {
   const cancel = () => fail(signal?.reason)
   const temporary = {
     openFolder: (/** @type {string} */ _path, /** @type {AbortSignal} */ closed) => folder?.openData(closed, source),
-    onEvent(/** @type {import('../events.js').ClusterEvent} */ event) {
+    onEvent(/** @type {import('../../events.js').ClusterEvent} */ event) {
       onEvent?.(event)
       if (event.type !== 'storageFull') return
       const inPage = "The source does not fit into a page's memory. Migrate it with `npx tabmq migrate`."

@@ -1,7 +1,7 @@
 // A snapshot as the source of a migration: it is restored into a temporary cluster.
-import { TabmqSnapshotError } from '../base/index.js'
-import { entriesIn } from '../zip/index.js'
-import { UnpackedSnapshot } from '../files/index.js'
+import { TabmqSnapshotError } from '../../base/index.js'
+import { entriesIn } from '../../zip/index.js'
+import { UnpackedSnapshot } from '../../files/index.js'
 import { openTemporaryCluster } from './temporary-cluster.js'
 
 const NO_DEFAULTS =
@@ -10,8 +10,8 @@ const NO_DEFAULTS =
 const [BASIS, PRIME] = [0x6c62272e07bb014262b821756295c58dn, (1n << 88n) + 0x13bn]
 
 /**
- * @param {Uint8Array | import('../node/migrate/snapshot-file.js').SnapshotFile} snapshot
- * @param {import('./source.js').Opening} opening @returns {Promise<import('./source.js').StoredSource>}
+ * @param {Uint8Array | import('../../node/migrate/snapshot-file.js').SnapshotFile} snapshot
+ * @param {import('./open.js').Opening} opening @returns {Promise<import('./open.js').StoredSource>}
  */
 export async function openSnapshotSource(snapshot, { signal, tell }) {
   const [file, bytes] = 'unpack' in snapshot ? [snapshot] : [undefined, snapshot]
@@ -58,7 +58,7 @@ function entriesOf(bytes) {
 /**
  * A snapshot has no ids, and its temporary cluster gets new ones in each run. These are digests of the files' sizes and
  * checksums, so they stay the same if the .zip is renamed or packed again.
- * @param {Map<string, import('../zip/format.js').Entry>} entries by path
+ * @param {Map<string, import('../../zip/format.js').Entry>} entries by path
  */
 function idsOf(entries) {
   let digest = BASIS

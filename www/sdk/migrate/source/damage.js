@@ -1,6 +1,6 @@
 // Decides what the damage that brokers report means for the migration of their data folder. Where records may be lost, it
 // fails. Brokers would go on without them, and `salvage` can save more and tells what is missing.
-import { TabmqStartError, pointToSalvage } from '../base/index.js'
+import { TabmqStartError, pointToSalvage } from '../../base/index.js'
 
 /** The codes of `logRecovered` that a crash can't explain. */
 const LOSSES = ['onlyReplicaLost', 'storageEmpty', 'metadataDamaged', 'gap', 'epochBack', 'segmentRow']
@@ -15,7 +15,7 @@ export class FolderDamage {
   #warnings
   #warned = 0
   /** By `topic-partition`. `brokers`: those whose replica is damaged. @type {Map<string, Hole>} */ #holes = new Map()
-  /** @type {import('../events/model.js').ClusterModel | undefined} */ #model
+  /** @type {import('../../events/model.js').ClusterModel | undefined} */ #model
   /** Until then, it is not known which replicas are in sync. */ #hasLeaders = false
   /** @type {((error: Error) => void) | undefined} */ #fail
 
@@ -25,7 +25,7 @@ export class FolderDamage {
     this.#warnings = warnings
   }
 
-  /** @param {import('../events.js').ClusterEvent} event */
+  /** @param {import('../../events.js').ClusterEvent} event */
   note(event) {
     const broker = `broker ${event.broker}`
     if (event.type === 'workerState' && event.facts.state === 'crashed')
@@ -45,7 +45,7 @@ export class FolderDamage {
     }
   }
 
-  /** Call it when the cluster has opened. @param {import('../events/model.js').ClusterModel} model @param {(error: Error) => void} fail */
+  /** Call it when the cluster has opened. @param {import('../../events/model.js').ClusterModel} model @param {(error: Error) => void} fail */
   watch(model, fail) {
     this.#model = model
     this.#fail = fail

@@ -3,9 +3,9 @@
 // A topic whose configs are temporary says so by its `message.timestamp.before.max.ms`, which is then just below the
 // largest value. That mark is set and removed in the same request as the configs, so a run that resumes after a crash
 // knows which ones it must still set, and never mistakes an administrator's values for its own.
-import { DAY_MS } from '../base/index.js'
+import { DAY_MS } from '../../base/index.js'
 
-/** @typedef {import('../remote/topic-policy.js').Configs} Configs */
+/** @typedef {import('../../remote/topic-policy.js').Configs} Configs */
 
 const FOREVER = '9223372036854775807'
 export const [TYPE, BEFORE, AFTER] = ['type', 'before.max.ms', 'after.max.ms'].map((end) => `message.timestamp.${end}`)
@@ -55,7 +55,7 @@ export const retentionOf = (configs, name) =>
 /**
  * tabmq's default segments are small, and a large topic with them would use up a Kafka broker's open files. A
  * `retention.bytes` needs them, because it deletes whole segments.
- * @param {import('../remote/mirrored-configs.js').Effective} configs
+ * @param {import('../../remote/mirrored-configs.js').Effective} configs
  */
 export function withoutDefaultSegments(configs) {
   if (configs.set.includes('segment.bytes') || retentionOf(configs.all, 'retention.bytes') < Infinity) return configs
@@ -91,7 +91,7 @@ export function losing(actual, source) {
 
 /**
  * The changes without which a topic would refuse or replace the records' timestamps.
- * @param {Configs} configs @param {import('./source-records.js').SourceRecords} records
+ * @param {Configs} configs @param {import('../source/records.js').SourceRecords} records
  */
 export async function forTimestamps(configs, records) {
   const [now, before, after] = [Date.now(), Number(configs[BEFORE] ?? FOREVER), Number(configs[AFTER] ?? FOREVER)]
@@ -104,7 +104,7 @@ export async function forTimestamps(configs, records) {
 
 /**
  * The changes without which a topic might delete records before they are verified.
- * @param {Configs} configs @param {import('./source-records.js').SourceRecords} records
+ * @param {Configs} configs @param {import('../source/records.js').SourceRecords} records
  */
 export async function forKeeping(configs, records) {
   const mayDelete =

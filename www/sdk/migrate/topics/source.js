@@ -1,15 +1,15 @@
 // Notices when a running source loses a topic. A read would wait for it until it times out, and the groups' offsets in the
 // plan don't fit a new topic of the same name.
-import { KafkaJSNonRetriableError } from '../base/index.js'
-import { sleep } from '../platform/index.js'
-import { withAdmin } from './admins.js'
+import { KafkaJSNonRetriableError } from '../../base/index.js'
+import { sleep } from '../../platform/index.js'
+import { withAdmin } from '../admins.js'
 
 /** The time between two looks at the source, in ms. */
 const PAUSE_MS = 3000
 
 /**
  * Resolves with a function that makes a phase of a step fail as soon as one of the topics is gone.
- * @param {import('./step.js').Source} source @param {string[]} names @param {AbortSignal} signal
+ * @param {import('../step.js').Source} source @param {string[]} names @param {AbortSignal} signal
  * @returns {Promise<<T>(phase: Phase<T>) => Phase<T>>}
  */
 export async function watchTopics({ kafka, isLive }, names, signal) {
@@ -38,4 +38,4 @@ export async function watchTopics({ kafka, isLive }, names, signal) {
   }
 }
 
-/** @template T @typedef {(watching: import('./step.js').Watching) => Promise<T>} Phase */
+/** @template T @typedef {(watching: import('../step.js').Watching) => Promise<T>} Phase */

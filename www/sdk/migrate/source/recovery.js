@@ -1,10 +1,10 @@
 // Completes the start of a data folder's cluster, so that a reader sees all that was committed. The cluster may have been
 // killed at any moment, and none of its producers will come back.
-import { KafkaJSNonRetriableError, placeAt } from '../base/index.js'
-import { asking, sleep } from '../platform/index.js'
-import { removeQuotas } from '../cluster/index.js'
+import { KafkaJSNonRetriableError, placeAt } from '../../base/index.js'
+import { asking, sleep } from '../../platform/index.js'
+import { removeQuotas } from '../../cluster/index.js'
 
-/** @typedef {import('../index.js').Admin} Admin */
+/** @typedef {import('../../index.js').Admin} Admin */
 
 const TRANSACTIONS = '__transaction_state'
 /** The calls that share an admin, which keeps asking for the metadata of all topics that it has used. */
@@ -17,7 +17,7 @@ export class Recovery {
   #opening
   /** @type {string[]} */ #topics = []
 
-  /** @param {import('./temporary-cluster.js').TemporaryCluster['cluster']} cluster @param {import('./source.js').Opening} opening */
+  /** @param {import('./temporary-cluster.js').TemporaryCluster['cluster']} cluster @param {import('./open.js').Opening} opening */
   constructor(cluster, opening) {
     this.#cluster = cluster
     this.#opening = opening

@@ -1,13 +1,13 @@
 // Makes the source of a migration a running cluster. A data folder and a snapshot get a temporary one.
-import { QUEUE_LINK, TabmqOptionError, asBytes, tagOf } from '../base/index.js'
-import { openPath } from '../platform/index.js'
-import { Kafka, topicIdOf } from '../kafka/index.js'
-import { openFolderSource } from './source-folder.js'
-import { openSnapshotSource } from './source-snapshot.js'
+import { QUEUE_LINK, TabmqOptionError, asBytes, tagOf } from '../../base/index.js'
+import { openPath } from '../../platform/index.js'
+import { Kafka, topicIdOf } from '../../kafka/index.js'
+import { openFolderSource } from './folder.js'
+import { openSnapshotSource } from './snapshot.js'
 
 /**
- * @typedef {import('./step.js').Source & { failed: AbortSignal, check: () => Promise<void>,
- *   queues?: Pick<import('../amqp.js').Queues, 'api'> }} OpenSource `queues`: the open queue server of a live cluster. `failed` is
+ * @typedef {import('../step.js').Source & { failed: AbortSignal, check: () => Promise<void>,
+ *   queues?: Pick<import('../../amqp.js').Queues, 'api'> }} OpenSource `queues`: the open queue server of a live cluster. `failed` is
  *   aborted, with the error, when the source can't be read any more. `check` rejects with that error, or if the source has
  *   changed. `warnings` can grow until the source is closed.
  * @typedef {{ signal?: AbortSignal | undefined, tell: (text: string) => void }} Opening
@@ -15,7 +15,7 @@ import { openSnapshotSource } from './source-snapshot.js'
 /**
  * A folder or a snapshot. Without `id` and `topicId`, those of its cluster are the same in each run.
  * @typedef {Pick<OpenSource, 'description' | 'warnings' | 'failed' | 'check' | 'close'> & Partial<Pick<OpenSource, 'id' |
- *   'topicId'>> & { cluster: import('../index.js').Cluster }} StoredSource
+ *   'topicId'>> & { cluster: import('../../index.js').Cluster }} StoredSource
  */
 
 const CLIENT = { clientId: 'tabmq-migrate' }
@@ -30,7 +30,7 @@ export async function openSource(from, { signal, onProgress } = {}) {
   const stored = await openStored(from, { signal, tell: (text) => onProgress?.({ phase: 'opening', text }) })
   try {
     const kafka = kafkaOf(stored?.cluster ?? from)
-    /** @template T @param {(admin: import('../kafka/admin/admin.js').Admin) => Promise<T>} call */
+    /** @template T @param {(admin: import('../../kafka/admin/admin.js').Admin) => Promise<T>} call */
     const ask = (call) => {
       const admin = kafka.admin({ signal })
       return call(admin).finally(() => admin.disconnect())
@@ -41,7 +41,7 @@ export async function openSource(from, { signal, onProgress } = {}) {
       id: clusterId,
       topicId: (topic) => ask((admin) => topicIdOf(admin, topic)),
       isLive: !stored,
-      queues: /** @type {import('../tabs/cluster-tab.js').ClusterTab} */ (from)[QUEUE_LINK]?.queues,
+      queues: /** @type {import('../../tabs/cluster-tab.js').ClusterTab} */ (from)[QUEUE_LINK]?.queues,
       description: `the running cluster ${clusterId}`,
       warnings: [],
       failed: new AbortController().signal,

@@ -1,5 +1,5 @@
 // What a topic's records demand of the configs of its copy.
-import { decodeBatches } from '../kafka/index.js'
+import { decodeBatches } from '../../kafka/index.js'
 
 /** @typedef {ReturnType<typeof decodeBatches>[number]} Batch */
 
@@ -8,7 +8,7 @@ export class SourceRecords {
   /** @type {Promise<number> | undefined} */ #oldest
 
   /**
-   * @param {{ admin: import('./admins.js').Admin, reader: import('../kafka/batches.js').BatchReader, topic: string,
+   * @param {{ admin: import('../admins.js').Admin, reader: import('../../kafka/batches.js').BatchReader, topic: string,
    *   offsets: { partition: number, low: string, high: string }[], signal: AbortSignal }} parts
    */
   constructor(parts) {
@@ -51,7 +51,7 @@ export class SourceRecords {
 
   /** True if a record exceeds the limit even in a batch of its own. Reads the whole topic. @param {number} bytes */
   hasLarger(bytes) {
-    const isLarge = (/** @type {import('../index.js').KafkaMessage} */ { key, value }) =>
+    const isLarge = (/** @type {import('../../index.js').KafkaMessage} */ { key, value }) =>
       (key?.length ?? 0) + (value?.length ?? 0) > bytes
     return this.#some(
       (batch) =>

@@ -1,15 +1,15 @@
 // A data folder as the source of a migration: its brokers run on an overlay, and so leave the folder unchanged.
-import { sleep } from '../platform/index.js'
-import { FolderDamage } from './source-damage.js'
-import { Recovery } from './source-recovery.js'
+import { sleep } from '../../platform/index.js'
+import { FolderDamage } from './damage.js'
+import { Recovery } from './recovery.js'
 import { openTemporaryCluster } from './temporary-cluster.js'
 
 /** The time between two checks that no cluster has opened the folder, in ms. */
 const WATCH_MS = 500
 
 /**
- * @param {import('../node/migrate/source-folder.js').SourceFolder} source @param {import('./source.js').Opening} opening
- * @returns {Promise<import('./source.js').StoredSource>}
+ * @param {import('../../node/migrate/source-folder.js').SourceFolder} source @param {import('./open.js').Opening} opening
+ * @returns {Promise<import('./open.js').StoredSource>}
  */
 export async function openFolderSource(source, { signal, tell }) {
   /** @type {string[]} */ const warnings = []

@@ -1,11 +1,11 @@
 // Moves one topic: plans its creation or checks the existing one, copies and verifies its records, and then gives it the
 // source's configs.
-import { KafkaJSNonRetriableError, NewerStateError } from '../base/index.js'
-import { ESSENTIAL, REFUSALS, effectiveConfigs, refusalOf } from '../remote/index.js'
-import { noFindings } from './findings.js'
-import { accessTo, permission } from './permissions.js'
-import { SourceRecords } from './source-records.js'
-import { alterTopic } from './target-topics.js'
+import { KafkaJSNonRetriableError, NewerStateError } from '../../base/index.js'
+import { ESSENTIAL, REFUSALS, effectiveConfigs, refusalOf } from '../../remote/index.js'
+import { noFindings } from '../findings.js'
+import { accessTo, permission } from '../permissions.js'
+import { SourceRecords } from '../source/records.js'
+import { alterTopic } from './target.js'
 import {
   AFTER,
   BEFORE,
@@ -24,31 +24,31 @@ import {
   picked,
   retentionOf,
   withoutDefaultSegments,
-} from './topic-configs.js'
+} from './configs.js'
 
 const DENIED = ['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED']
 const MIN_ISR = 'min.insync.replicas'
 const MESSAGE_BYTES = 'max.message.bytes'
 
 /**
- * @typedef {import('./topic-configs.js').Configs} Configs
- * @typedef {{ source: import('./admins.js').Admin, target: import('./admins.js').Admin }} Admins
- * @typedef {import('../remote/index.js').RecordCopier} RecordCopier
+ * @typedef {import('./configs.js').Configs} Configs
+ * @typedef {{ source: import('../admins.js').Admin, target: import('../admins.js').Admin }} Admins
+ * @typedef {import('../../remote/index.js').RecordCopier} RecordCopier
  * @typedef {Object} Shared by all topics
- * @property {import('./step.js').Source} source
- * @property {import('./target-topics.js').TargetTopics} target
+ * @property {import('../step.js').Source} source
+ * @property {import('./target.js').TargetTopics} target
  * @property {RecordCopier} copier
- * @property {import('../kafka/batches.js').BatchReader} reader of the source
+ * @property {import('../../kafka/batches.js').BatchReader} reader of the source
  * @property {boolean} canReadProgress
  * @property {boolean} allowLoss
  * @property {AbortSignal} signal
- * @property {import('../kafka/common/logger.js').Logger} log
+ * @property {import('../../kafka/common/logger.js').Logger} log
  */
 
 export class TopicMove {
   #shared
   #found = noFindings()
-  /** @type {import('../remote/mirrored-configs.js').Effective} */ #sourceConfigs
+  /** @type {import('../../remote/mirrored-configs.js').Effective} */ #sourceConfigs
   /** The source's, from before `#copy` was inspected. @type {{ partition: number, low: string, high: string }[]} */
   #offsets = []
   /** @type {SourceRecords} */ #records
@@ -57,7 +57,7 @@ export class TopicMove {
   /** To set before the copy, and after it. @type {Record<'before' | 'after', Configs>} */
   #changes = { before: {}, after: {} }
   /** False if it would replace the timestamps of records that the source gets after `prepare`. */ mayCopy = true
-  /** The topic to create. @type {import('../remote/topic-policy.js').Spec | undefined} */ spec
+  /** The topic to create. @type {import('../../remote/topic-policy.js').Spec | undefined} */ spec
 
   /** @param {Shared} shared @param {string} name */
   constructor(shared, name) {
@@ -241,7 +241,7 @@ export class TopicMove {
     return true
   }
 
-  /** @param {import('../remote/topic-policy.js').Refusal} refusal @param {Configs} accepted */
+  /** @param {import('../../remote/topic-policy.js').Refusal} refusal @param {Configs} accepted */
   async #reportRefusal({ name, value, reason }, accepted) {
     const { all } = this.#sourceConfigs
     // Retention does not apply to a topic that is only compacted.
@@ -258,7 +258,7 @@ export class TopicMove {
 
   /**
    * Chooses the configs for the time of the copy.
-   * @param {Admins['target']} admin @param {import('../remote/topic-policy.js').Spec} spec
+   * @param {Admins['target']} admin @param {import('../../remote/topic-policy.js').Spec} spec
    * @param {Configs} timestamps the values in it that are not the source's
    */
   async #planConfigs(admin, spec, timestamps) {
