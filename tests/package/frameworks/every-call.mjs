@@ -204,7 +204,12 @@ async function otherClusters({ t, call, open, cluster }) {
   assert.equal((await call(tabmq, 'mirror', { from: cluster, to: remote, topics: [topic] })).records, 4)
   await (await open(amqp, 'openQueues', { journal: brokers, sasl })).close()
   await other.reset()
-  await call(other, 'restore', await call(cluster, 'snapshot', {}), {})
+  const migration = { from: cluster, to: [other], topics: [topic], groups: [] }
+  assert.equal((await call(tabmq, 'migrate', migration)).copied.records, 4)
+  await other.reset()
+  const snapshot = await call(cluster, 'snapshot', {})
+  await call(tabmq, 'migrate', { ...migration, from: snapshot, dryRun: true })
+  await call(other, 'restore', snapshot, {})
   await other.close()
   await call(tabmq, 'salvage', { dataDir })
 }
