@@ -1,6 +1,7 @@
 // The configs of a topic that `mirror` creates.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { mirror } from '../../../dist/sdk/node.js'
 import { open } from '../../support/node.mjs'
 import { withPolicy } from '../migrate/clusters.mjs'
@@ -99,4 +100,12 @@ test('the configs of a copy', async (t) => {
       type: 'TOPIC_AUTHORIZATION_FAILED',
     })
   })
+})
+
+test('a copy of the journal warns that only migrate moves queues', async (t) => {
+  const [from, to] = [await open(t, { brokers: 1 }), await open(t, { brokers: 1 })]
+  const warnings = warningsOf(t)
+  await openQueues(from)
+  await mirror({ from, to, topics: ['__queues'] })
+  assert.match(warnings.join(), /x-kafka-topic repeat their messages. Use migrate/)
 })

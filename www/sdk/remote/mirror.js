@@ -1,5 +1,15 @@
 // Copies topics from one cluster to another. docs/CONNECT.md says what it promises; mirrored-topic.js does the work.
-import { TabmqOptionError, abortSignal, anything, by, check, flag, func, topicOf } from '../base/index.js'
+import {
+  JOURNAL_TOPIC,
+  TabmqOptionError,
+  abortSignal,
+  anything,
+  by,
+  check,
+  flag,
+  func,
+  topicOf,
+} from '../base/index.js'
 import { asking, closingForMany } from '../platform/index.js'
 import { Kafka } from '../kafka/index.js'
 import { MirroredTopic } from './mirrored-topic.js'
@@ -19,6 +29,13 @@ export async function mirror(given) {
   if (!Array.isArray(topics) || topics.length === 0) throw new TabmqOptionError('topics', 'must be a list of topics')
   const names = [...new Set(topics.map((topic) => topicOf(topic, 'topics')))]
   const ends = { source: kafkaOf(from, 'from'), target: kafkaOf(to, 'to') }
+  if (names.includes(JOURNAL_TOPIC))
+    ends.source
+      .logger()
+      .namespace('Mirror')
+      .warn(
+        `In a copy of ${JOURNAL_TOPIC}, queues with x-kafka-topic repeat their messages. Use migrate to move queues`,
+      )
   return asking(async () => {
     const [sourceId, targetId] = await Promise.all([ends.source, ends.target].map((kafka) => clusterId(kafka, signal)))
     if (sourceId === targetId) throw new TabmqOptionError('to', 'must be another cluster')
