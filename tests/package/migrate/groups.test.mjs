@@ -1,9 +1,8 @@
 // The offsets and configs of the groups that `migrate` moves.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { migrate } from '../../../dist/sdk/node.js'
 import { defer, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 import { configsOf } from '../options/tools.mjs'
 import { side, valuesOf } from './clusters.mjs'
 
