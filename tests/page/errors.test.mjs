@@ -117,9 +117,9 @@ test('the page tells errors apart by their codes, never by their sentences', asy
 const MISTAKES = {
   name: '“주문”은 토픽 이름으로 쓸 수 없습니다. 영문자, 숫자, 마침표(.), 밑줄(_), 하이픈(-)만 쓰세요. (INVALID_TOPIC_EXCEPTION)',
   replicas: `many: 레플리카마다 브로커가 하나씩 필요합니다. 레플리카 수를 1부터 브로커 수 사이에서 고르거나 브로커를 추가하세요. (INVALID_REPLICATION_FACTOR)`,
-  value: 'retention.ms 설정에 “일주일”을 쓸 수 없습니다. LONG 범위의 정수를 입력하세요. (INVALID_CONFIG)',
+  value: 'small: retention.ms 설정에 “일주일”을 쓸 수 없습니다. LONG 범위의 정수를 입력하세요. (INVALID_CONFIG)',
   low: 'low: min.insync.replicas 설정에 “0”을 쓸 수 없습니다. 1 이상을 입력하세요. (INVALID_CONFIG)',
-  config: 'retention 설정은 없습니다. 철자를 확인하세요. (INVALID_CONFIG)',
+  config: 'small: retention 설정은 없습니다. 철자를 확인하세요. (INVALID_CONFIG)',
   large: 'small-0: 메시지가 너무 큽니다. 크기를 줄이거나 토픽의 max.message.bytes 설정을 늘리세요. (MESSAGE_TOO_LARGE)',
 }
 
