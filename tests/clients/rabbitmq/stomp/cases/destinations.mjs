@@ -35,6 +35,8 @@ export default {
     const client = await connect()
     await client.call('SUBSCRIBE', { id: 1, destination: '/topic/twice' })
     client.write('SUBSCRIBE', { id: 1, destination: '/topic/twice', receipt: 'second' })
+    // `see` writes, and a write to a closing socket can discard the frames that follow the ERROR.
+    await client.closed()
     await see(client, 1)
   },
 
