@@ -5,18 +5,18 @@ import { isMapping, scalarOf } from './yaml.js'
 const PORTS_MAX = 100_000
 
 /**
- * The TCP ports, each with its port on this machine: 0 for a free one. Host addresses are ignored, because `--host`
- * decides who can connect.
+ * The TCP ports, each with its port on this machine: 0 for a free one.
  * @param {unknown[]} entries in the short or the long syntax
  * @param {number} replica from 0. Of a range on the host, each replica takes the next port
- * @returns {{ published: Map<number, number[]>, wrong: number }} published: by the container's port. wrong: how many entries
- *   can't be read
+ * @returns {{ published: Map<number, number[]>, addresses: Map<number, string[]>, wrong: number }} published: by the
+ *   container's port. addresses: of each of those ports, with '' for all. wrong: how many entries can't be read
  */
 export function publishedPorts(entries, replica) {
   /** @type {Map<number, number[]>} */ const published = new Map()
+  /** @type {Map<number, string[]>} */ const addresses = new Map()
   let [wrong, count] = [0, 0]
   for (const entry of entries) {
-    const { host, container, protocol } = isMapping(entry) ? ofLong(entry) : ofShort(scalarOf(entry))
+    const { address, host, container, protocol } = isMapping(entry) ? ofLong(entry) : ofShort(scalarOf(entry))
     if (protocol && protocol.toLowerCase() !== 'tcp') continue
     const [inside, outside] = [rangeOf(container), rangeOf(host || '0')]
     if (!inside?.first || !outside || (inside.size > 1 && outside.first > 0 && outside.size !== inside.size)) {
@@ -30,13 +30,16 @@ export function publishedPorts(entries, replica) {
       const ports = published.get(inside.first + at) ?? []
       published.set(inside.first + at, ports)
       ports.push(isFree ? 0 : outside.first + step)
+      if (ports.length === 1) addresses.set(inside.first + at, [])
+      addresses.get(inside.first + at)?.push(address.replace(/^\[|]$/g, ''))
     }
   }
-  return { published, wrong }
+  return { published, addresses, wrong }
 }
 
 /** @param {import('./yaml.js').Mapping} entry */
-const ofLong = ({ published, target, protocol }) => ({
+const ofLong = ({ host_ip: address, published, target, protocol }) => ({
+  address: scalarOf(address),
   host: scalarOf(published),
   container: scalarOf(target),
   protocol: scalarOf(protocol),
@@ -45,8 +48,8 @@ const ofLong = ({ published, target, protocol }) => ({
 /** @param {string} entry [[ADDRESS:]HOST:]CONTAINER[/PROTOCOL] */
 function ofShort(entry) {
   const [ports, protocol] = entry.trim().split('/')
-  const [container, host = ''] = ports.split(':').reverse()
-  return { host, container, protocol }
+  const [container, host = '', ...address] = ports.split(':').reverse()
+  return { address: address.reverse().join(':'), host, container, protocol }
 }
 
 /** @param {string} text PORT or FIRST-LAST */

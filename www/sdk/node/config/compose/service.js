@@ -23,6 +23,8 @@ const MISTAKES_MAX = 20
  * @property {string[][]} inCases the commands in `case` blocks, which may not run
  * @property {(replica?: number) => Map<number, number[]> | undefined} published the host's ports by the container's;
  *   undefined in the host's network
+ * @property {(inside: number, outside?: number) => string[]} addressesOf the host's addresses at which a port of the
+ *   container is published, with '' for all. outside: only as this port of the first replica
  * @property {number} replicas
  * @property {string[]} profiles
  * @property {string[]} warnings
@@ -91,6 +93,12 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
       keys.network_mode === 'host'
         ? undefined
         : ((replica ? publishedPorts(ports, replica) : first)?.published ?? new Map()),
+    addressesOf: (inside, outside) =>
+      keys.network_mode === 'host'
+        ? ['']
+        : (first?.addresses.get(inside) ?? []).filter(
+            (_, at) => outside === undefined || first?.published.get(inside)?.[at] === outside,
+          ),
     replicas: /^\d+$/.test(replicas) ? Number(replicas) : 1,
     profiles: listOf(keys.profiles).map(scalarOf).filter(Boolean),
     warnings: [...[...unset].map(notSet), ...warnings],
