@@ -35,6 +35,7 @@ class Migration {
   #options
   #ending = closingForMany()
   #isRunning = false
+  #needsAnotherRun = false
   /** In the order in which they run. @type {Map<'topics' | 'queues' | 'groups', Step>} */ #steps = new Map()
   /** What belongs to no step. */ #own = noFindings()
   /** @type {import('../kafka/common/logger.js').Logger} */
@@ -102,7 +103,11 @@ class Migration {
     this.#ending.signal.throwIfAborted()
     const total = (/** @type {keyof import('../index.js').MigrationCounts} */ name) =>
       written.reduce((sum, counts) => sum + (counts[name] ?? 0), 0)
-    return { ...current(), copied: { records: total('records'), messages: total('messages'), groups: total('groups') } }
+    const copied = { records: total('records'), messages: total('messages'), groups: total('groups') }
+    const report = { ...current(), copied, needsAnotherRun: this.#needsAnotherRun }
+    const [late] = dryRun ? [] : reasonsAgainst(report, allowLoss)
+    if (late) throw new KafkaJSNonRetriableError(`The target does not match the source: ${late}`)
+    return report
   }
 
   /** Resolves with what each step has written. */
@@ -132,7 +137,11 @@ class Migration {
     const { names, others, hasJournal, isRestoring } = await selectTopics(source, options.topics, signal)
     if (isRestoring)
       this.#log.warn('A restore into the source is under way or was interrupted, so its topics may be incomplete')
-    const context = { source, options, signal, log: this.#log }
+    const needsAnotherRun = (/** @type {string} */ warning) => {
+      this.#needsAnotherRun = true
+      this.#log.warn(warning)
+    }
+    const context = { source, options, signal, log: this.#log, needsAnotherRun }
     /** @type {import('./step.js').MovedTopics} */
     let topics = { names: new Set(), progressId: '', replicationFactor: -1, translate: async () => [] }
     /** @type {Step | undefined} */ let groups

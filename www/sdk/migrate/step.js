@@ -41,6 +41,7 @@
  * @property {import('./options.js').Options} options
  * @property {AbortSignal} signal also ends `run` and `verify`
  * @property {import('../kafka/common/logger.js').Logger} log the report gets its warnings
+ * @property {(warning: string) => void} needsAnotherRun call it if a running source is still being written
  */
 
 /**
@@ -53,7 +54,7 @@
  * @property {Item[]} items
  * @property {Conflict[]} conflicts
  * @property {MissingPermission[]} missingPermissions
- * @property {Omission[]} leftOut
+ * @property {Omission[]} leftOut a loss that is added after the plan fails the run, unless it is allowed
  * @property {string[]} warnings
  * @property {() => Promise<void>} [begin] called before any step runs
  * @property {(watching: Watching) => Promise<Partial<import('../index.js').MigrationCounts> | void>} run resolves with

@@ -10,6 +10,10 @@ const NAMES_MAX = 10
 const [TERMINAL_MS, LOG_MS] = [100, 2000]
 const ACTIONS = { create: 'create', reuse: 'use existing', resume: 'resume', none: 'up to date' }
 /** @type {Record<string, string | undefined>} */ const UNITS = { topics: 'records', queues: 'messages' }
+export const ANOTHER_RUN =
+  'Another run is needed, because the source is still in use. Stop its applications, and run this command again.'
+/** An application may write only now and then, so a quiet source proves nothing. */
+const IF_IN_USE = 'If applications still use the source, another run is needed: stop them, and run this command again.'
 const SIDES = { source: 'the source', kafka: 'Kafka', rabbitmq: 'RabbitMQ' }
 
 /**
@@ -129,7 +133,7 @@ function permissionLines(missing) {
 }
 
 /** @param {import('../../index.js').MigrationReport} report @param {Set<string>} warned the warnings that have been printed @param {Flags} flags */
-export function reportText({ copied, items, warnings }, warned, flags) {
+export function reportText({ copied, items, leftOut, warnings, needsAnotherRun }, warned, flags) {
   const { kafka, rabbitmq, source } = flags
   const has = (/** @type {string} */ wanted) => items.some(({ kind }) => kind === wanted)
   const parts = [
@@ -139,18 +143,22 @@ export function reportText({ copied, items, warnings }, warned, flags) {
     ...(rabbitmq ? [`${counted(copied.messages, 'messages')} to RabbitMQ`] : []),
   ]
   const isIdle = items.every(({ action }) => action === 'none') && Object.values(copied).every((count) => count === 0)
+  const switchOver = [
+    ...(kafka && has('topic') ? [`Point your Kafka clients at ${kafka.brokers.join()}.`] : []),
+    ...(has('journal') ? ['Serve the queues from their journal on Kafka:', `    ${journalCommand(flags)}`] : []),
+    ...(rabbitmq ? [`Point your queues' clients at ${placeOf(rabbitmq)}.`] : []),
+    'Keep the source until your applications work on the target.',
+    ...(source ? [IF_IN_USE] : []),
+  ]
   return textOf([
     ...warnings.flatMap((warning) => (warned.has(warning) ? [] : `warning: ${warning}`)),
     `Migrated and verified: ${isIdle ? 'nothing was left to do' : parts.join(', ') || 'nothing'}.`,
+    ...(leftOut.some(({ losesMessages }) => losesMessages)
+      ? ['The target differs from the source in what you have accepted with --allow-loss.']
+      : []),
     ...section('Next', [
       ...(warnings.length > 0 ? [`Read the ${warnings.length > 1 ? 'warnings' : 'warning'} above.`] : []),
-      ...(source
-        ? ['If applications still use the source, stop them and run this command again to copy the rest.']
-        : []),
-      ...(kafka && has('topic') ? [`Point your Kafka clients at ${kafka.brokers.join()}.`] : []),
-      ...(has('journal') ? ['Serve the queues from their journal on Kafka:', `    ${journalCommand(flags)}`] : []),
-      ...(rabbitmq ? [`Point your queues' clients at ${placeOf(rabbitmq)}.`] : []),
-      'Keep the source until your applications work on the target.',
+      ...(needsAnotherRun ? [ANOTHER_RUN] : switchOver),
     ]),
   ])
 }
@@ -161,7 +169,7 @@ function journalCommand({ kafka, caFile }) {
     /^[\w./:,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
   const { brokers = [], sasl, ssl } = kafka ?? {}
   return [
-    caFile && `NODE_EXTRA_CA_CERTS=${quoted(caFile)}`,
+    ssl && caFile && `NODE_EXTRA_CA_CERTS=${quoted(caFile)}`,
     sasl && 'TABMQ_JOURNAL_PASSWORD=…',
     `npx tabmq --journal ${quoted(brokers.join())}`,
     ssl && '--journal-tls',

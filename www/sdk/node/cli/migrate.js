@@ -5,7 +5,7 @@ import { messageOf } from '../../base/index.js'
 import { flagOf } from './arguments.js'
 import { connectionFailure } from './login-flags.js'
 import { FLAGS, flagsOf } from './migrate-flags.js'
-import { ProgressLine, planText, reportText, shown } from './migrate-report.js'
+import { ANOTHER_RUN, ProgressLine, planText, reportText, shown } from './migrate-report.js'
 import { watchNpx } from './npx.js'
 
 const [FAILED, WRONG_ARGUMENTS, BLOCKED] = [1, 2, 3]
@@ -51,7 +51,8 @@ class Command {
     try {
       return this.#report(await this.#migrate())
     } catch (error) {
-      if (error?.plan) return this.#report({ ...error.plan, copied: { records: 0, messages: 0, groups: 0 } })
+      if (error?.plan)
+        return this.#report({ ...error.plan, copied: { records: 0, messages: 0, groups: 0 }, needsAnotherRun: false })
       return this.#fail(error)
     } finally {
       await Promise.allSettled(this.#connections.map((kafka) => kafka.close()))
@@ -108,6 +109,7 @@ class Command {
       console.log('The plan can run. Nothing was written, because this is a dry run.')
     else if (report.canRun) console.log(reportText(report, this.#warned, this.#flags))
     if (!report.canRun) this.#say("The plan can't run, and nothing was written. Resolve what it lists, and try again.")
+    else if (isJson && report.needsAnotherRun && !options.dryRun) this.#say(ANOTHER_RUN)
     return report.canRun ? 0 : BLOCKED
   }
 
@@ -125,7 +127,7 @@ class Command {
       return WRONG_ARGUMENTS
     }
     this.#say(messageOf(error))
-    if (hasBegun) this.#say(`The migration is not complete. ${resume}`)
+    if (hasBegun) this.#say(`The migration is not complete. Fix the cause. ${resume}`)
     return FAILED
   }
 
