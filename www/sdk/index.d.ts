@@ -829,6 +829,8 @@ export interface MigrationCounts {
 export interface MigrationReport extends MigrationPlan {
   /** What this call has written. */
   copied: MigrationCounts
+  /** True if a running source was still in use, so the target may lack its latest changes. The warnings name them. */
+  needsAnotherRun: boolean
 }
 /**
  * Moves topics, committed offsets and queues to Apache Kafka, RabbitMQ or another tabmq cluster, and verifies them.
