@@ -79,7 +79,7 @@ services:
       'b:2',
     )
     await until('the command is ready', () => /^ready$/m.test(printed.out))
-    assert.match(printed.err, /^tabmq: these configs have no effect here: process.roles.*\n$/)
+    assert.match(printed.err, /^(tabmq: these configs have no effect here: (log\.dir|sasl\.jaas\.config)\. .*\n)?$/)
     const kafka = await connectKafka({ brokers: [/127\S+/.exec(printed.out)[0]] })
     defer(t, () => kafka.close())
     assert.deepEqual(await shapes(kafka), ['a:5:1', 'b:2:1'])

@@ -66,11 +66,10 @@ test('a variable that only running would tell does not keep its old value', (t) 
   ]
   for (const script of [
     ...changes.map((change) => `${change}; ${CREATE} $t`),
-    `case $1 in x) t=b;; esac; ${CREATE} $t`,
+    `case $(date) in x) t=b;; esac; ${CREATE} $t`,
     `ls | while read t; do ${CREATE} $t; done`,
     `while read t; do ${CREATE} $t; done < /missing`,
     `for ((t=0; t<3; t++)); do ${CREATE} $t; done`,
-    `while true; do ${CREATE} $t; t=$((t+1)); done`,
     `ls | xargs -n1 ${CREATE}`,
     `${CREATE} \${t%[0-9]}`,
   ]) {

@@ -1,19 +1,19 @@
 // The flag `--config-file`: finds and reads its files, and makes the plan. A wrong file ends the process.
 import { readFileSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { configRefusal, initSync } from '../../tabmq.js'
 import { WASM_NAME } from '../../platform/index.js'
+import { companionsOf, projectIn } from '../config/compose/project-files.js'
+import { isHarmless, withShortList } from '../config/config-names.js'
 import { planOf } from '../config/plan.js'
-import { isFile, isFolder, textOf } from '../config/text-files.js'
+import { isFolder, textOf } from '../config/text-files.js'
 import { storedIn } from '../folder/read-folder.js'
 import { isLoopback } from '../ports/hosts.js'
 import { number, printable, refuse } from './arguments.js'
 import { contentsOf } from './settings.js'
 
-/** In the order in which Compose looks for them. */
-const DEFAULT_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
-/** A warning may list thousands of names. */
-const WARNING_LENGTH_MAX = 2000
+/** A name or a value in a warning can be of any length. */
+const WARNING_LENGTH_MAX = 500
 
 /** @typedef {import('../config/plan.js').Plan} Plan */
 
@@ -28,21 +28,25 @@ export function readPlan(flags, overrides) {
     if (flags['compose-profile']) refuse('--compose-profile: needs --config-file', 2)
     return undefined
   }
-  const paths = flags['config-file'].flatMap((path) => (isFolder(path) ? defaultFilesIn(path) : path))
+  const projects = flags['config-file'].map((path) =>
+    isFolder(path) ? orRefuse(() => projectIn(path, process.env)) : { paths: [path], env: process.env },
+  )
+  const paths = projects.flatMap((project) => project.paths)
   const files = paths.map((path) => ({ path, text: textOf(contentsOf('--config-file', path)) }))
   const stored = flags['data-dir'] ? storedBrokers(flags['data-dir']) : undefined
   // The brokers' own checks tell which configs they would refuse.
   initSync({ module: readFileSync(new URL(WASM_NAME, import.meta.url)) })
   /** @type {Set<string>} */ const warned = new Set()
-  const warn = (/** @type {string} */ sentence) => {
+  const warn = (/** @type {string} */ whole) => {
+    const sentence = withShortList(whole)
     const short = sentence.length > WARNING_LENGTH_MAX ? `${sentence.slice(0, WARNING_LENGTH_MAX)}…` : sentence
     if (warned.size < warned.add(short).size) console.warn(`tabmq: ${printable(short)}`)
   }
-  for (const path of paths.flatMap(overrideOf))
+  for (const path of flags['config-file'].flatMap((one) => orRefuse(() => companionsOf(one, process.env))))
     if (!paths.some((other) => resolve(other) === resolve(path)))
       warn(`${path} is not read. To read it, name its folder in --config-file`)
   const given = {
-    env: process.env,
+    env: projects[0].env,
     refusalOf: configRefusal,
     profiles: flags['compose-profile'],
     brokers: stored ?? (number(flags.brokers ?? '') || undefined),
@@ -53,32 +57,19 @@ export function readPlan(flags, overrides) {
     hasUsers: flags.user !== undefined,
     hasTls: flags['tls-cert'] !== undefined,
   }
+  const plan = orRefuse(() => planOf(files, given, warn))
+  if (stored && plan.described > 0 && plan.described !== stored && !flags.brokers)
+    warn(`the data folder keeps its number of brokers, ${stored}. The file has ${plan.described}`)
+  return { ...plan, configs: plan.configs.filter((config) => !isHarmless(...config)) }
+}
+
+/** @template T @param {() => T} read @returns {T} */
+function orRefuse(read) {
   try {
-    const plan = planOf(files, given, warn)
-    if (stored && plan.described > 0 && plan.described !== stored && !flags.brokers)
-      warn(`the data folder keeps its number of brokers, ${stored}. The file has ${plan.described}`)
-    return plan
+    return read()
   } catch (error) {
-    refuse(`--config-file: ${printable(error.message)}`, 2)
+    return refuse(`--config-file: ${printable(error.message)}`, 2)
   }
-}
-
-/** The files that `docker compose up` reads in a folder. @param {string} folder */
-function defaultFilesIn(folder) {
-  const path = DEFAULT_NAMES.map((name) => join(folder, name)).find(isFile)
-  return path
-    ? [path, ...overrideOf(path)]
-    : refuse(`--config-file: ${folder} has none of ${DEFAULT_NAMES.join(', ')}`, 2)
-}
-
-/** @param {string} path */
-function overrideOf(path) {
-  if (!DEFAULT_NAMES.includes(basename(path))) return []
-  const names = ['yml', 'yaml'].map((ending) => basename(path).replace(/\w+$/, `override.${ending}`))
-  return names
-    .map((name) => join(dirname(path), name))
-    .filter(isFile)
-    .slice(0, 1)
 }
 
 /** Undefined for a new folder. `createCluster` reports a damaged one. @param {string} folder */

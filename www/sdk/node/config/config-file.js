@@ -11,27 +11,28 @@ const NAME = /^[A-Za-z_][\w.-]*$/
 export const VARIABLE = /^[A-Z\d_]+$/
 /** A line that only YAML has. */
 const YAML_LINE =
-  /^[ \t]*(?:\{|["']?(?:environment|services|include|image|build)["']?[ \t]*:|- |["']?[A-Z][A-Z\d]*_[A-Z\d_]+["']?:(?:\s|$))/m
+  /^[ \t]*(?:\{|["']?(?:environment|services|include|image|build|networks|volumes|configs|secrets|version|name|x-[\w-]+)["']?[ \t]*:|- |["']?[A-Z][A-Z\d]*_[A-Z\d_]+["']?:(?:\s|$))/m
 
 /** @typedef {[name: string, value: string]} Config with the name as it was written */
 
 /**
  * Throws if the text has none of the formats.
  * @param {string} text @param {NodeJS.ProcessEnv} env @param {(sentence: string) => void} warn
- * @returns {{ root: import('./compose/yaml.js').Mapping } | { configs: Config[] }}
+ * @returns {Omit<import('./compose/project.js').ComposeFile, 'path'> | { configs: Config[] }}
  */
 export function parseConfigFile(text, env, warn) {
   if (text.trim() === '') warn('a file of --config-file is empty')
   // The continued lines of a property may look like YAML.
   if (!YAML_LINE.test(text.replace(/^([\w.-]+=.*\\\n)(?:.*\\\n)*.*/gm, '$1'))) return { configs: parseProperties(text) }
-  const parsed = yamlOf(text, warn)
-  const root = mappingOf(parsed)
-  if (servicesIn(root)) return { root }
+  const documents = yamlOf(text, warn)
+  const [root = {}, ...later] = documents.map(mappingOf)
+  if ([root, ...later].some(servicesIn)) return { root, later }
+  const variables = documents.flatMap((one) => Object.entries(variablesOf(mappingOf(one).environment ?? one)))
   const lookup = {
     get: (/** @type {string} */ name) => env[name],
     unset: (/** @type {string} */ name) => warn(notSet(name)),
   }
-  const configs = Object.entries(variablesOf(root.environment ?? parsed)).flatMap(([name, value]) => {
+  const configs = variables.flatMap(([name, value]) => {
     if (!NAME.test(name) || typeof (value ?? '') !== 'string')
       throw new Error('it has neither `services:` nor an `environment:` of NAME: VALUE')
     const given = value === null ? env[name] : interpolate(String(value), lookup).trim()

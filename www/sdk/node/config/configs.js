@@ -1,6 +1,6 @@
 // Takes broker configs as people have them in a server.properties or a compose file.
 import { isBrokerConfig } from '../../tabmq.js'
-import { FOR_LISTENERS, configNamed, isForImage } from './config-names.js'
+import { FOR_LISTENERS, configNamed, isForImage, withShortList } from './config-names.js'
 import { isIdleConfig } from './idle-configs.js'
 
 /**
@@ -16,7 +16,8 @@ export function sortConfigs(given) {
   }))
   const used = entries.filter(({ name }) => !FOR_LISTENERS.includes(name))
   const idle = used.flatMap(({ idle }) => idle || [])
-  if (idle.length > 0) console.warn(`tabmq: these configs have no effect here: ${idle.join(', ')}${hints(idle)}`)
+  if (idle.length > 0)
+    console.warn(`tabmq: these configs have no effect here: ${withShortList(idle.join(', '))}${hints(idle)}`)
   const asObject = (/** @type {typeof entries} */ some) =>
     Object.fromEntries(some.map(({ name, value }) => [name, value]))
   return { forBrokers: asObject(used.filter(({ idle }) => !idle)), all: asObject(entries) }

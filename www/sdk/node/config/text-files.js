@@ -1,5 +1,5 @@
 // Reads the files that a config file refers to.
-import { readFileSync, readdirSync, statSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readSync, readdirSync, statSync } from 'node:fs'
 import { jsonText } from './json-text.js'
 
 export const FILE_BYTES_MAX = 1_000_000
@@ -34,12 +34,38 @@ export const isFolder = (path) => Boolean(statsOf(path)?.isDirectory())
 /** Why a path gives no text. @param {string} path */
 export const absenceOf = (path) => (statsOf(path) ? 'not a file' : 'missing')
 
-/** Undefined if there is no such file. Throws if it is too large or can't be read. @param {string} path */
-export function readText(path, bytesMax = FILE_BYTES_MAX) {
-  const stats = statsOf(path)
-  if (!stats?.isFile()) return undefined
-  if (stats.size > bytesMax) throw new Error(`${path} has more than ${bytesMax} bytes`)
-  return textOf(readFileSync(path))
+/** Throws if the file or pipe is too large or can't be read. @param {string} path */
+export function readLimited(path, bytesMax = FILE_BYTES_MAX) {
+  const file = openSync(path, 'r')
+  try {
+    const { size } = fstatSync(file)
+    const [chunk, chunks] = [Buffer.alloc(1 << 16), []]
+    // A pipe has no size, and a file can grow.
+    for (let total = 0; Math.max(size, total) <= bytesMax;) {
+      const count = readSync(file, chunk)
+      if (count === 0) return Buffer.concat(chunks)
+      chunks.push(Buffer.from(chunk.subarray(0, count)))
+      total += count
+    }
+    throw new Error(`${path} has more than ${bytesMax} bytes`)
+  } finally {
+    closeSync(file)
+  }
+}
+
+/** Undefined if there is no such file. Throws as `readLimited` does. @param {string} path @param {number} [bytesMax] */
+export const readBytes = (path, bytesMax) => (isFile(path) ? readLimited(path, bytesMax) : undefined)
+
+/** @param {string} path @param {number} [bytesMax] */
+export const readText = (path, bytesMax) => (isFile(path) ? textOf(readLimited(path, bytesMax)) : undefined)
+
+/** Puts a file's path before the errors of reading it. @template T @param {string} path @param {() => T} read */
+export function within(path, read) {
+  try {
+    return read()
+  } catch (cause) {
+    throw new Error(`${path}: ${cause.message}`, { cause })
+  }
 }
 
 /** The names in a folder; none if it is no folder. @param {string} path */

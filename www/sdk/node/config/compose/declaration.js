@@ -1,11 +1,13 @@
 // A service as one file declares it, and how a later declaration is merged into an earlier one.
+import { inspect } from 'node:util'
 import { interpolate } from './interpolate.js'
 import { pathIn, volumeOf } from './mounts.js'
+import { mayRestrict } from './start.js'
 import { REPLACES, isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
 
 /** The other keys say nothing about a broker, so their variables need not be set. */
 const KEYS = new Set(
-  'build command configs deploy entrypoint env_file environment extends image network_mode ports profiles scale secrets volumes'.split(
+  'build command configs deploy entrypoint env_file environment extends image network_mode ports post_start pre_start profiles scale secrets volumes volumes_from working_dir'.split(
     ' ',
   ),
 )
@@ -16,9 +18,9 @@ const OTHER_KEY = new RegExp(
   `^(${`x-.* << annotations attach blkio_config cap_add cap_drop cgroup cgroup_parent cpu_\\w+ cpus cpuset credential_spec depends_on
   develop device_cgroup_rules devices dns dns_opt dns_search dockerfile domainname expose external_links extra_hosts gpus group_add
   healthcheck init ipc isolation label_file labels links log_driver log_opt logging mac_address mem_\\w+ memswap_limit models net
-  oom_kill_disable oom_score_adj pid pids_limit platform post_start pre_start pre_stop privileged provider pull_\\w+ read_only restart
+  oom_kill_disable oom_score_adj pid pids_limit platform pre_stop privileged provider pull_\\w+ read_only restart
   runtime security_opt shm_size stdin_open stop_grace_period stop_signal storage_opt sysctls tmpfs tty ulimits use_api_socket user
-  userns_mode uts volume_driver volumes_from working_dir`.replace(/\s+/g, '|')})$`,
+  userns_mode uts volume_driver`.replace(/\s+/g, '|')})$`,
 )
 /** The form that a key can't have. @type {Record<string, string[]>} */
 const WRONG_FORMS = {
@@ -37,6 +39,7 @@ const DEPTH_MAX = 20
  * @property {Mapping} keys with their variables replaced, their paths absolute, and each in one form
  * @property {string[]} unset the variables that it uses, and that are not set
  * @property {string[]} ignored what is wrong in it, each with a reason and without its value
+ * @property {string[]} doubts as those of a service
  * @property {string[]} errors they count only if the service is started
  */
 
@@ -45,7 +48,7 @@ const DEPTH_MAX = 20
  * @param {Map<string, string>} variables @returns {Declaration}
  */
 export function declarationOf(service, folder, variables) {
-  /** @type {Declaration} */ const declaration = { keys: {}, unset: [], ignored: [], errors: [] }
+  /** @type {Declaration} */ const declaration = { keys: {}, unset: [], ignored: [], doubts: [], errors: [] }
   const lookup = {
     get: (/** @type {string} */ name) => variables.get(name),
     unset: (/** @type {string} */ name) => void declaration.unset.push(name),
@@ -67,15 +70,23 @@ export function declarationOf(service, folder, variables) {
   }
 
   for (const [key, value] of Object.entries(mappingOf(service))) {
+    const mistakes = declaration.ignored.length
+    read(key, value)
+    if (declaration.ignored.length > mistakes && mayRestrict(inspect(value, { maxArrayLength: 1000 })))
+      declaration.doubts.push(`tabmq ignored ${declaration.ignored[mistakes]}`)
+  }
+
+  /** @param {string} key @param {unknown} value */
+  function read(key, value) {
     const name = key.replace(REPLACES, '')
     const isRead = KEYS.has(name) || NAME_KEYS.includes(name)
     if (!isRead && !OTHER_KEY.test(name))
       declaration.ignored.push(`the key ${nameIn(name)}, which Compose doesn't have`)
-    if (!isRead || (value === null && name === key)) continue
+    if (!isRead || (value === null && name === key && !NEVER_MERGED.includes(name))) return
     const form = Array.isArray(value) ? 'a list' : isMapping(value) ? 'a mapping' : 'a text'
     if (value && WRONG_FORMS[form].includes(name)) {
       declaration.ignored.push(`${name}, which can't be ${form}`)
-      continue
+      return
     }
     const [unset, errors] = [declaration.unset.length, declaration.errors.length]
     declaration.keys[key] = value === null ? null : normalized(name, interpolated(value, 0), folder)
@@ -102,6 +113,7 @@ const withoutMistakes = (variables, ignored) =>
 /** @param {string} key @param {unknown} value @param {string} folder */
 function normalized(key, value, folder) {
   if (key === 'environment') return variablesOf(value)
+  if (key === 'networks' && Array.isArray(value)) return {}
   if (key === 'volumes') return listOf(value).flatMap((entry) => volumeOf(entry, folder))
   if (key === 'env_file')
     return listOf(value).map((entry) => {
@@ -131,6 +143,7 @@ export const merged = (base, over) => ({
   keys: mergedMapping(base?.keys ?? {}, over.keys),
   unset: [...new Set([...(base?.unset ?? []), ...over.unset])],
   ignored: [...new Set([...(base?.ignored ?? []), ...over.ignored])],
+  doubts: [...new Set([...(base?.doubts ?? []), ...over.doubts])],
   errors: [...new Set([...(base?.errors ?? []), ...over.errors])],
 })
 
@@ -138,6 +151,8 @@ export const merged = (base, over) => ({
 function mergedMapping(base, over) {
   const result = new Map(Object.entries(base))
   for (const [key, value] of Object.entries(over)) {
+    // `<<` has brought a key that the mapping has itself, with a tag.
+    if (Object.hasOwn(over, key + REPLACES)) continue
     const name = key.replace(REPLACES, '')
     const old = name === key && !NEVER_MERGED.includes(name) ? result.get(name) : undefined
     if (name !== key && value === null) result.delete(name)

@@ -4,10 +4,12 @@ import { isFolder, namesIn } from '../text-files.js'
 import { splitWords } from './shell-syntax.js'
 
 /**
- * @typedef {Object} Built the last stage of a Dockerfile
+ * @typedef {Object} Built one stage of a Dockerfile
  * @property {string} image the one that it begins with
  * @property {Map<string, string>} env
  * @property {import('./mounts.js').Mount[]} mounts
+ * @property {string[]} runs the scripts of RUN
+ * @property {string} [workdir]
  * @property {string[]} [entrypoint]
  * @property {string[]} [command]
  */
@@ -15,38 +17,49 @@ import { splitWords } from './shell-syntax.js'
 /** Longer words and values are not expanded, so that variables can't multiply each other. */
 const EXPANDED_MAX = 1000
 
-/** @param {string} text @param {string} context the folder of the build @param {Map<string, string>} args @returns {Built} */
-export function readDockerfile(text, context, args) {
-  /** @type {Built} */ let built = { image: '', env: new Map(), mounts: [] }
+const STAGES_MAX = 100
+
+/**
+ * @param {string} text @param {string} context the folder of the build @param {Map<string, string>} args
+ * @param {string} target the stage, or '' for the last @returns {Built}
+ */
+export function readDockerfile(text, context, args, target) {
+  /** @type {Built} */ let built = { image: '', env: new Map(), mounts: [], runs: [] }
   /** @type {Map<string, Built>} */ const stages = new Map()
   const known = new Map(args)
-  let workdir = '/'
+  let count = 0
   const expanded = (/** @type {string} */ word) =>
     word.replace(/\$(?:(\w+)|\{(\w+)(?::-([^${}]*))?\})/g, (_, bare, name = bare, otherwise = '') =>
       word.length > EXPANDED_MAX ? '' : (built.env.get(name) || known.get(name) || otherwise).slice(0, EXPANDED_MAX),
     )
 
   const lines = text.replace(/^[ \t]*#.*\n/gm, '').replace(/\\[ \t]*\n/g, ' ')
-  for (const [, word, rest] of lines.matchAll(/^[ \t]*(\w+)[ \t]+(.*)$/gm)) {
+  const INSTRUCTION = /^[ \t]*(\w+)[ \t](.*?(?<!<)<<-?["']?([A-Za-z_]\w*).*\n([^]*?)(?:^\t*\3$|(?![^]))|.*)/gm
+  for (const [, word, whole, , content] of `${lines}\n`.matchAll(INSTRUCTION)) {
+    const rest = whole.trim().split('\n')[0]
     const instruction = word.toUpperCase()
     const list = jsonList(rest)
     if (instruction === 'CMD') built.command = list ?? ['sh', '-c', rest]
     else if (instruction === 'ENTRYPOINT') built.entrypoint = list ?? ['sh', '-c', rest]
+    else if (instruction === 'RUN') built.runs.push(rest.startsWith('<<') ? (content ?? '') : whole)
     if (!['FROM', 'ARG', 'ENV', 'WORKDIR', 'COPY', 'ADD'].includes(instruction)) continue
     const words = (list ?? splitWords(rest)).filter((one) => !one.startsWith('--')).map(expanded)
     const [first = ''] = words
+    const { workdir = '/' } = built
     if (instruction === 'FROM') {
-      built = stages.get(first) ?? { image: first, env: new Map(), mounts: [] }
+      if (++count > STAGES_MAX) throw new Error(`its Dockerfile has more than ${STAGES_MAX} stages`)
+      built = structuredClone(stages.get(first)) ?? { image: first, env: new Map(), mounts: [], runs: [] }
       if (words[2]) stages.set(words[2], built)
     } else if (instruction === 'ARG') {
       for (const [name, value] of pairsIn(words)) if (!known.has(name)) known.set(name, value)
     } else if (instruction === 'ENV') {
       const pairs = first.includes('=') ? pairsIn(words) : [[first, words.slice(1).join(' ')]]
       for (const [name, value] of pairs) built.env.set(name, value)
-    } else if (instruction === 'WORKDIR') workdir = posix.resolve(workdir, first)
+    } else if (instruction === 'WORKDIR') built.workdir = posix.resolve(workdir, first)
+    else if (content !== undefined) built.mounts.push({ target: posix.resolve(workdir, words.at(-1) ?? ''), content })
     else if (!rest.includes('--from=')) for (const mount of copied(words, context, workdir)) built.mounts.push(mount)
   }
-  return built
+  return stages.get(target) ?? built
 }
 
 /** @param {string[]} words */
@@ -61,17 +74,30 @@ function jsonList(text) {
   }
 }
 
+/** Expands a `*` in a file's name. @param {string} context @param {string} path */
+function matching(context, path) {
+  const [head, tail] = posix.basename(path).split('*')
+  if (tail === undefined) return [path]
+  const names = namesIn(join(context, posix.dirname(path))).filter(
+    (name) => name.startsWith(head) && name.endsWith(tail),
+  )
+  return names.map((name) => posix.join(posix.dirname(path), name))
+}
+
 /** @param {string[]} words of COPY or ADD @param {string} context @param {string} workdir */
 function copied(words, context, workdir) {
   const destination = words.at(-1) ?? ''
   const target = posix.resolve(workdir, destination)
-  return words.slice(0, -1).flatMap((path) => {
-    const source = join(context, path)
-    // A copied folder adds to what is there, so each of its entries is a mount.
-    if (isFolder(source))
-      return namesIn(source).map((name) => ({ source: join(source, name), target: posix.join(target, name) }))
-    // Without the image, only its name tells that /etc/rabbitmq is a folder.
-    const isIntoFolder = /[/.]$/.test(destination) || (!posix.extname(target) && Boolean(posix.extname(path)))
-    return [{ source, target: isIntoFolder ? posix.join(target, basename(path)) : target }]
-  })
+  return words
+    .slice(0, -1)
+    .flatMap((path) => matching(context, path))
+    .flatMap((path) => {
+      const source = join(context, path)
+      // A copied folder adds to what is there, so each of its entries is a mount.
+      if (isFolder(source))
+        return namesIn(source).map((name) => ({ source: join(source, name), target: posix.join(target, name) }))
+      // Without the image, only its name tells that /etc/rabbitmq is a folder.
+      const isIntoFolder = /[/.]$/.test(destination) || (!posix.extname(target) && Boolean(posix.extname(path)))
+      return [{ source, target: isIntoFolder ? posix.join(target, basename(path)) : target }]
+    })
 }

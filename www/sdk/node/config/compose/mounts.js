@@ -1,7 +1,7 @@
 // The files that a container would see: its bind mounts, configs and secrets, and what its Dockerfile copies.
 import { homedir } from 'node:os'
 import { join, posix, resolve } from 'node:path'
-import { isFile, namesIn, readText } from '../text-files.js'
+import { isFile, namesIn, readBytes, readText } from '../text-files.js'
 import { isMapping, scalarOf } from './yaml.js'
 
 /** Linux's limit. */
@@ -60,6 +60,12 @@ export class ContainerFiles {
   read(path, bytesMax) {
     const { source, content } = this.locate(path)
     return content ?? (source === undefined ? undefined : readText(source, bytesMax))
+  }
+
+  /** As `read`, for a binary file. @param {string} path @param {number} [bytesMax] */
+  bytes(path, bytesMax) {
+    const { source, content } = this.locate(path)
+    return content !== undefined ? Buffer.from(content) : source === undefined ? undefined : readBytes(source, bytesMax)
   }
 
   /** The files in a folder, in the order of their names. @param {string} folder */

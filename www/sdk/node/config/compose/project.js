@@ -1,13 +1,16 @@
 // Reads compose files into one list of services, with `.env`, `include`, `extends` and overrides.
-import { dirname, join, resolve } from 'node:path'
-import { absenceOf, readText } from '../text-files.js'
+import { basename, dirname, resolve } from 'node:path'
+import { absenceOf, readText, within } from '../text-files.js'
 import { declarationOf, merged } from './declaration.js'
-import { parseEnvFile } from './env-file.js'
 import { interpolate } from './interpolate.js'
 import { pathIn } from './mounts.js'
+import { projectVariables, withEnvFiles } from './project-files.js'
 import { notSet, serviceOf } from './service.js'
-import { isMapping, listOf, mappingOf, parseYaml, scalarOf } from './yaml.js'
+import { REPLACES, isMapping, listOf, mappingOf, parseYaml, scalarOf } from './yaml.js'
 
+export { within }
+
+const TOP_KEY = /^(name|version|networks|volumes|configs|secrets|models|x-.*)$/
 /** The keys by which a service is known in a file without `services:`, as in Compose's first format. */
 const SERVICE_KEYS = ['image', 'build', 'environment', 'env_file', 'ports', 'extends']
 const SERVICES_MAX = 1000
@@ -16,12 +19,15 @@ const EXTENDS_MAX = 20
 
 /** @typedef {import('./yaml.js').Mapping} Mapping */
 /** @typedef {import('./declaration.js').Declaration} Declaration */
-/** @typedef {{ path: string, root: Mapping }} ComposeFile */
+/** later: its further YAML documents, which override the first. @typedef {{ path: string, root: Mapping, later?: Mapping[] }} ComposeFile */
 /** @typedef {Map<string, string>} Variables */
 
 /** The services of a file by name; undefined if it is no compose file. @param {Mapping} root */
 export function servicesIn(root) {
-  if ('services' in root || 'include' in root) return mappingOf(root.services)
+  const keys = Object.keys(root).map((key) => key.replace(REPLACES, ''))
+  if (keys.includes('services') || keys.includes('include'))
+    return mappingOf(root.services ?? root[`services${REPLACES}`])
+  if (keys.length > 0 && keys.every((key) => TOP_KEY.test(key))) return {}
   const isService = (/** @type {unknown} */ value) => isMapping(value) && SERVICE_KEYS.some((key) => value[key])
   if (typeof root.image === 'string') return { [scalarOf(root.container_name) || 'broker']: root }
   const services = Object.entries(root).filter(([name, value]) => !name.startsWith('x-') && isService(value))
@@ -36,6 +42,7 @@ export function loadProject(files, env) {
   /** @type {string[]} */ const warnings = []
   /** @type {import('./service.js').Resources} */ const resources = { configs: new Map(), secrets: new Map() }
   /** @type {Map<string, { declaration: Declaration, variables: Variables }>} */ const declared = new Map()
+  /** Without these files, any service may lack a password. @type {string[]} */ const missing = []
   /** @type {Map<string, ComposeFile | undefined>} */ const opened = new Map()
   let includes = 0
 
@@ -44,22 +51,10 @@ export function loadProject(files, env) {
     if (!opened.has(path)) {
       const text = readText(path)
       const warn = (/** @type {string} */ sentence) => void warnings.push(`${path}: ${sentence}`)
-      opened.set(path, text === undefined ? text : { path, root: mappingOf(within(path, () => parseYaml(text, warn))) })
+      const [root = {}, ...later] = within(path, () => parseYaml(text ?? '', warn)).map(mappingOf)
+      opened.set(path, text === undefined ? text : { path, root, later })
     }
     return opened.get(path)
-  }
-
-  /** @param {Variables} outer they win @param {string} folder @param {string[]} paths in place of the folder's `.env` */
-  function withEnvFiles(outer, folder, paths) {
-    /** @type {Variables} */ const own = new Map()
-    // Most of a `.env` is for other services, so its own unset variables get no warning.
-    const lookup = { get: (/** @type {string} */ name) => outer.get(name) ?? own.get(name), unset() {} }
-    for (const path of paths.length > 0 ? paths : [join(folder, '.env')]) {
-      const text = readText(path)
-      if (text === undefined && paths.length > 0) warnings.push(`the env file ${path} is ${absenceOf(path)}`)
-      for (const pair of within(path, () => parseEnvFile(text ?? '', lookup))) own.set(...pair)
-    }
-    return new Map([...own, ...outer])
   }
 
   /** @param {unknown} value @param {Variables} variables */
@@ -71,23 +66,25 @@ export function loadProject(files, env) {
    * @returns {Declaration}
    */
   function extended(file, name, folder, variables, depth = 0) {
-    const own = declarationOf(servicesIn(file.root)?.[name], folder, variables)
+    const own = declarationsOf(file, name)
+      .map((service) => declarationOf(service, folder, variables))
+      .reduce(merged)
     const { extends: given, ...keys } = own.keys
     if (!given) return own
     if (depth === EXTENDS_MAX) throw new Error(`${name} extends itself, or more than ${EXTENDS_MAX} services in a row`)
     const link = isMapping(given) ? given : { service: given }
     const [service, path] = [scalarOf(link.service), link.file ? pathIn(folder, scalarOf(link.file)) : undefined]
     const other = path ? open(path) : file
-    if (!other || !Object.hasOwn(servicesIn(other.root) ?? {}, service)) {
-      warnings.push(
-        service
-          ? `${name} extends ${service}, which is missing from ${path ?? file.path}`
-          : `the extends of ${name} names no service`,
-      )
-      return { ...own, keys }
+    if (!other || declarationsOf(other, service).length === 0) {
+      const gap = `extends ${service}, which is missing from ${path ?? file.path}`
+      warnings.push(service ? `${name} ${gap}` : `the extends of ${name} names no service`)
+      return { ...own, keys, doubts: [...own.doubts, service ? `it ${gap}` : 'its extends names no service'] }
     }
     const base = extended(other, service, path ? dirname(path) : folder, variables, depth + 1)
-    return merged(merged(undefined, base), { ...own, keys })
+    const whole = merged(merged(undefined, base), { ...own, keys })
+    // Its tags also apply to the earlier files.
+    for (const key of Object.keys(keys)) whole.keys[key] ??= whole.keys[key.replace(REPLACES, '')] ?? null
+    return whole
   }
 
   /** @param {unknown} entry of `include` @param {string} folder @param {Variables} variables */
@@ -101,22 +98,26 @@ export function loadProject(files, env) {
     })
     if (found.length === 0) return
     const [home = dirname(found[0].path)] = pathsOf(long.project_directory)
-    add(found, home, withEnvFiles(variables, home, pathsOf(long.env_file)))
+    add(found, home, withEnvFiles(variables, home, pathsOf(long.env_file), missing))
   }
 
   /** @param {ComposeFile[]} some @param {string} folder where their paths begin @param {Variables} variables */
   function add(some, folder, variables) {
-    for (const file of some) {
+    for (const file of some.flatMap(documentsOf)) {
+      if (`services${REPLACES}` in file.root) declared.clear()
       for (const entry of listOf(file.root.include)) include(entry, folder, variables)
-      for (const name of Object.keys(servicesIn(file.root) ?? {})) {
+      for (const [key, service] of Object.entries(servicesIn(file.root) ?? {})) {
+        const name = key.replace(REPLACES, '')
+        if (name !== key) declared.delete(name)
+        if (name !== key && service === null) continue
         const declaration = merged(declared.get(name)?.declaration, extended(file, name, folder, variables))
         declared.set(name, { declaration, variables })
         if (declared.size > SERVICES_MAX) throw new Error(`it has more than ${SERVICES_MAX} services`)
       }
       const quietly = { get: (/** @type {string} */ name) => variables.get(name), unset() {} }
       for (const kind of /** @type {const} */ (['configs', 'secrets']))
-        for (const [name, value] of Object.entries(mappingOf(file.root[kind]))) {
-          const { file: path, content, environment } = mappingOf(value)
+        for (const [name, value] of Object.entries(untagged(untagged(file.root)[kind]))) {
+          const { file: path, content, environment } = untagged(value)
           const [source, text] = [path, content].map((one) => interpolate(scalarOf(one), quietly))
           resources[kind].set(
             name,
@@ -127,26 +128,36 @@ export function loadProject(files, env) {
   }
 
   const folder = dirname(resolve(files[0].path))
-  const envFiles = (env.COMPOSE_ENV_FILES ?? '').split(',').filter(Boolean)
-  const variables = withEnvFiles(variablesIn(env), folder, envFiles)
+  const variables = projectVariables(env, folder, missing)
+  const named = files.flatMap(documentsOf).findLast(({ root }) => root.name)?.root.name
+  const project = variables.get('COMPOSE_PROJECT_NAME') || textOf(named, variables) || basename(folder)
+  variables.set('COMPOSE_PROJECT_NAME', project.toLowerCase().replace(/^[\W_]+|[^\w-]/g, ''))
   // Files mount `$PWD/…`, which Windows does not set.
   if (!variables.has('PWD')) variables.set('PWD', process.cwd())
   add(files, folder, variables)
+  const services = [...declared].map(([name, { declaration, variables: own }]) => {
+    const lenders = new Set(listOf(declaration.keys.volumes_from).map((entry) => scalarOf(entry).split(':')[0]))
+    const volumes = [...lenders, name].flatMap((one) => listOf(declared.get(one)?.declaration.keys.volumes))
+    const [keys, doubts] = [{ ...declaration.keys, volumes }, [...declaration.doubts, ...missing]]
+    return serviceOf(name, { ...declaration, keys, doubts }, own, resources)
+  })
   return {
-    services: [...declared].map(([name, one]) => serviceOf(name, one.declaration, one.variables, resources)),
+    services,
     profiles: (variables.get('COMPOSE_PROFILES') ?? '').split(',').flatMap((name) => name.trim() || []),
-    warnings,
+    warnings: [...missing, ...warnings],
   }
 }
 
-/** @param {NodeJS.ProcessEnv} env @returns {Variables} */
-export const variablesIn = (env) => new Map(Object.entries(env).map(([name, value]) => [name, String(value)]))
+/** @param {ComposeFile} file @returns {ComposeFile[]} */
+const documentsOf = ({ path, root, later = [] }) => [root, ...later].map((one) => ({ path, root: one }))
 
-/** Puts a file's path before the errors of reading it. @template T @param {string} path @param {() => T} read */
-export function within(path, read) {
-  try {
-    return read()
-  } catch (cause) {
-    throw new Error(`${path}: ${cause.message}`, { cause })
-  }
-}
+/** @param {unknown} mapping */
+const untagged = (mapping) =>
+  Object.fromEntries(Object.entries(mappingOf(mapping)).map(([key, value]) => [key.replace(REPLACES, ''), value]))
+
+/** A service in each document that has it. @param {ComposeFile} file @param {string} name */
+const declarationsOf = (file, name) =>
+  documentsOf(file).flatMap(({ root }) => {
+    const services = servicesIn(root) ?? {}
+    return [name, name + REPLACES].filter((key) => Object.hasOwn(services, key)).map((key) => services[key])
+  })

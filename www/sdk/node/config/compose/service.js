@@ -1,16 +1,19 @@
 // The container that Compose would start for a service, as far as it tells about a broker.
 import { posix, resolve } from 'node:path'
 import { absenceOf, readText } from '../text-files.js'
+import { variablesOf } from './declaration.js'
 import { readDockerfile } from './dockerfile.js'
 import { parseEnvFile, parseRawEnvFile } from './env-file.js'
 import { ContainerFiles } from './mounts.js'
 import { publishedPorts } from './ports.js'
-import { commandsOf } from './shell.js'
-import { splitWords } from './shell-syntax.js'
+import { emptyScript } from './shell.js'
+import { restrictsMoreThan, scriptOf, wordsOf } from './start.js'
 import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
 
 /** Of one service, only so many get a warning. */
 const MISTAKES_MAX = 20
+/** Only Bitnami's image knows the prefix KAFKA_CFG_. A team's own image may be built on it. */
+const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
 
 /**
  * @typedef {Object} Service
@@ -19,10 +22,16 @@ const MISTAKES_MAX = 20
  * @property {string[]} images the one that it names and the one that its Dockerfile begins with, without their tags
  * @property {Map<string, string>} env
  * @property {ContainerFiles} files
- * @property {string[][]} commands what it runs in place of the image's command
- * @property {string[][]} inCases the commands in `case` blocks, which may not run
+ * @property {string[][]} commands what it runs in place of the image's command, and in its hooks
+ * @property {string[][]} startCommands those without the hooks
+ * @property {string[][]} inCases the commands that may or may not run
+ * @property {string[]} hereDocuments
+ * @property {string[]} unread the scripts that it runs, and that the files don't have
+ * @property {string[]} edited the settings of a broker that its commands change, which tabmq doesn't follow
+ * @property {string[]} doubts why it may ask for a login or TLS that tabmq can't see, each as a clause
  * @property {(replica?: number) => Map<number, number[]> | undefined} published the host's ports by the container's;
  *   undefined in the host's network
+ * @property {(port: number) => string[]} hostAddresses of each published port for one of the container, with '' for all
  * @property {(inside: number, outside?: number) => string[]} addressesOf the host's addresses at which a port of the
  *   container is published, with '' for all. outside: only as this port of the first replica
  * @property {number} replicas
@@ -38,7 +47,7 @@ const MISTAKES_MAX = 20
  * @param {Map<string, string>} variables of the project @param {Resources} resources @returns {Service}
  */
 export function serviceOf(name, { keys, ...problems }, variables, resources) {
-  const [unset, errors] = [new Set(problems.unset), [...problems.errors]]
+  const [unset, errors, doubts] = [new Set(problems.unset), [...problems.errors], [...problems.doubts]]
   const warnings = problems.ignored.slice(0, MISTAKES_MAX).map((what) => `in ${name}, ignored ${what}`)
   /** A broken service that is no broker must not keep the brokers from starting. @template T @param {() => T} read */
   function attempt(read, where = '') {
@@ -52,18 +61,22 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
 
   const built = keys.build ? attempt(() => builtBy(mappingOf(keys.build), variables)) : undefined
   /** @type {Map<string, string>} */ const env = new Map()
+  const given = valuesOf(keys.environment, variables)
   const lookup = {
-    get: (/** @type {string} */ variable) => variables.get(variable) ?? env.get(variable),
+    get: (/** @type {string} */ variable) => variables.get(variable) ?? given.get(variable) ?? env.get(variable),
     unset: (/** @type {string} */ variable) => void unset.add(variable),
   }
   for (const { path, required, format } of listOf(keys.env_file).map(mappingOf)) {
     const text = attempt(() => readText(String(path)))
-    if (text === undefined && required !== 'false')
+    if (text === undefined && required !== 'false') {
       warnings.push(`the env_file ${path} of ${name} is ${absenceOf(String(path))}`)
+      doubts.push(`its env_file ${path} is ${absenceOf(String(path))}`)
+    }
     const parse = format === 'raw' ? parseRawEnvFile : parseEnvFile
     for (const pair of attempt(() => parse(text ?? '', lookup), `${path}: `) ?? []) env.set(...pair)
   }
-  for (const pair of valuesOf(keys.environment, variables)) env.set(...pair)
+  for (const variable of Object.keys(mappingOf(keys.environment))) env.delete(variable)
+  for (const pair of given) env.set(...pair)
   for (const [variable, value] of built?.env ?? []) if (!env.has(variable)) env.set(variable, value)
 
   const files = new ContainerFiles([
@@ -72,27 +85,70 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     ...granted(keys.configs, resources.configs, '/'),
     ...granted(keys.secrets, resources.secrets, '/run/secrets'),
   ])
+  /** @type {string[][]} */ const dropped = []
+  const split = (/** @type {unknown} */ text) =>
+    wordsOf(text, (clause, words) => {
+      warnings.push(`a command of ${name} ${clause}`)
+      if (words) dropped.push(words)
+    })
+  const entrypoint = split(keys.entrypoint)
   // As in Docker, a new entrypoint discards the image's command.
-  const command = wordsOf(keys.command) ?? (keys.entrypoint ? [] : built?.command) ?? []
-  const start = [...(wordsOf(keys.entrypoint) ?? built?.entrypoint ?? []), ...command]
+  const command = split(keys.command) ?? (entrypoint ? [] : built?.command) ?? []
+  const folder = scalarOf(keys.working_dir) || built?.workdir
+  const hooks = [...listOf(keys.pre_start), ...listOf(keys.post_start)].map(mappingOf).map((hook) => ({
+    words: split(hook.command) ?? [],
+    env: new Map([...env, ...valuesOf(variablesOf(hook.environment), variables)]),
+    folder: scalarOf(hook.working_dir) || folder,
+  }))
+  const [main, ofHooks, ofBuild] = [
+    [{ words: [...(entrypoint ?? built?.entrypoint ?? []), ...command], env, folder }],
+    hooks,
+    (built?.runs ?? []).map((text) => ({ words: ['sh', '-c', text], env, folder })),
+  ].map((starts) => attempt(() => scriptOf(starts, files)) ?? emptyScript())
+  if (main.isCut || ofHooks.isCut) {
+    warnings.push(`${name} runs too many commands, so only the first ones are read`)
+    doubts.push('it runs too many commands to read them all')
+  }
+
+  const images = [scalarOf(keys.image), built?.image ?? ''].map(withoutTag).filter(Boolean)
+  const foreign = [...env].filter(([one]) => one.startsWith('KAFKA_CFG_') && NOT_BITNAMI.test(images.at(-1) ?? ''))
+  for (const [variable] of foreign) env.delete(variable)
+  if (foreign.length > 0)
+    warnings.push(
+      `ignored these variables of ${name}, which only Bitnami's image reads: ${foreign.map(([one]) => one).join(', ')}`,
+    )
+  const edits = [...ofBuild.edits, ...main.edits]
+  const isRestricting = restrictsMoreThan([...env].map((pair) => pair.join('=')).join('\n'))
+  for (const [target, text] of [...edits, ...foreign.map((pair) => [pair[0], pair.join('=')])])
+    if (isRestricting(text)) doubts.push(`it sets a login or TLS in ${target} in a way that tabmq doesn't apply`)
+  for (const path of main.unread)
+    if (path.startsWith('/') && files.locate(path).source) doubts.push(`its script ${path} is missing`)
+
+  if (scalarOf(keys.network_mode).includes(':'))
+    warnings.push(`ignored the network_mode of ${name}, and the ports that another container publishes for it`)
   const ports = listOf(keys.ports)
   const first = attempt(() => publishedPorts(ports, 0))
   if (first?.wrong) warnings.push(`${name} has ports that are not [HOST:]CONTAINER, which are ignored`)
   const replicas = scalarOf(mappingOf(keys.deploy).replicas ?? keys.scale)
-  const { isCut, ...script } = attempt(() => commandsOf(start, env, files)) ?? { commands: [], inCases: [] }
-  if (isCut) warnings.push(`${name} runs too many commands, so only the first ones are read`)
   const aliases = Object.values(mappingOf(keys.networks)).flatMap((network) => listOf(mappingOf(network).aliases))
   return {
     name,
     hosts: [name, keys.hostname, keys.container_name, ...aliases].map(scalarOf).filter(Boolean),
-    images: [scalarOf(keys.image), built?.image ?? ''].map(withoutTag).filter(Boolean),
+    images,
     env,
     files,
-    ...script,
+    commands: [...main.commands, ...ofHooks.commands],
+    startCommands: main.commands,
+    inCases: [...main.inCases, ...ofHooks.inCases, ...dropped],
+    hereDocuments: main.hereDocuments,
+    unread: [...main.unread, ...ofHooks.unread],
+    edited: [...new Set(edits.map(([target]) => target))],
+    doubts,
     published: (replica = 0) =>
       keys.network_mode === 'host'
         ? undefined
         : ((replica ? publishedPorts(ports, replica) : first)?.published ?? new Map()),
+    hostAddresses: (port) => first?.addresses.get(port) ?? [],
     addressesOf: (inside, outside) =>
       keys.network_mode === 'host'
         ? ['']
@@ -116,10 +172,6 @@ const withoutTag = (image) =>
     .split('@')[0]
     .replace(/:[^/:]*$/, '')
 
-/** @param {unknown} command */
-const wordsOf = (command) =>
-  Array.isArray(command) ? command.map(scalarOf) : typeof command === 'string' ? splitWords(command) : undefined
-
 /** A name without a value has that of the project, or is not set. @param {unknown} given @param {Map<string, string>} variables */
 export const valuesOf = (given, variables) =>
   new Map(
@@ -130,9 +182,9 @@ export const valuesOf = (given, variables) =>
   )
 
 /** @param {import('./yaml.js').Mapping} build @param {Map<string, string>} variables */
-function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inline, args }, variables) {
+function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inline, args, target }, variables) {
   const text = scalarOf(inline) || readText(resolve(String(context), scalarOf(dockerfile) || 'Dockerfile'))
-  return readDockerfile(text ?? '', String(context), valuesOf(args, variables))
+  return readDockerfile(text ?? '', String(context), valuesOf(args, variables), scalarOf(target))
 }
 
 /** @param {unknown} entries of `configs` or `secrets` @param {Resources['configs']} declared @param {string} folder */

@@ -30,7 +30,7 @@ const ALIASES = {
 /** A later one overrides an earlier one. @param {Service} service @returns {Config[]} */
 export function kafkaConfigs(service) {
   const { env, commands, files } = service
-  if (startsRedpanda(service)) return redpandaConfigs(service)
+  if (startsRedpanda({ ...service, commands: service.startCommands })) return redpandaConfigs(service)
   const start = commands.find((words) => words.some((word) => word.includes('kafka-server-start'))) ?? []
   const path = [
     ...start.filter((word) => word.endsWith('.properties')),

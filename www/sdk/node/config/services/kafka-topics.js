@@ -95,7 +95,12 @@ function specs(names, words, partitions, replicas, configs) {
   const shape = {
     numPartitions: countOf(flagValues(words, ...partitions)[0]),
     replicationFactor: countOf(flagValues(words, ...replicas)[0]),
-    isVague: flagValues(words, ...partitions, ...replicas, ...configs).some((text) => text.includes(UNKNOWN)),
+    isVague:
+      flagValues(words, ...partitions, ...replicas).some((text) => countOf(text) < 0 && text !== '-1') ||
+      flagValues(words, ...configs).some((text) => text.includes(UNKNOWN)) ||
+      flagValues(words, '--replica-assignment').length > 0 ||
+      // A word that is no flag's value may be a further flag.
+      words.some((word, at) => at > 0 && word === UNKNOWN && !/^-(?!-create|-if-not-exists)[^=]*$/.test(words[at - 1])),
   }
   const entries = entriesOf(flagValues(words, ...configs))
   if (names.length * entries.length > CONFIGS_MAX) return []

@@ -1,4 +1,7 @@
 // The settings of a RabbitMQ service, under the keys of rabbitmq.conf.
+import { settingsOfArguments, settingsOfFile } from './erlang-config.js'
+
+/** @typedef {import('../compose/service.js').Service} Service */
 
 const FOLDERS = ['/etc/rabbitmq', '/opt/bitnami/rabbitmq/etc/rabbitmq', '/bitnami/rabbitmq/conf']
 
@@ -17,11 +20,36 @@ const VARIABLES = {
 }
 /** Other images ignore these, and files often have them for the apps. */
 const ONLY_BITNAMI = ['RABBITMQ_USERNAME', 'RABBITMQ_PASSWORD', 'RABBITMQ_VHOST']
-/** A setting in Erlang's syntax, in a `.config` file or among the arguments of the runtime. */
-const ERLANG = /\b(load_definitions|default_user|default_pass|default_vhost)[\s,'\\]+(?:<<)?\\?"([^"\\]*)/g
+const ARGUMENTS = ['RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS', 'RABBITMQ_SERVER_START_ARGS', 'RABBITMQ_SERVER_ERL_ARGS']
+const FOR_ACCESS = /auth_|ssl|listeners|default_(user|pass)|definitions|loopback_users/
+/** In Erlang's syntax, a list replaces all such keys of rabbitmq.conf. */
+const LIST = /^(\w+\.)?listeners\.(tcp|ssl)|^(auth_backends|auth_mechanisms|loopback_users)/
 
-/** @param {import('../compose/service.js').Service} service @returns {Map<string, string>} */
-export function rabbitmqSettings({ env, files, images }) {
+/** True for a setting whose lack no client notices. @param {string} key */
+export const isHarmless = (key) =>
+  /^(log|lager|kernel|cluster_(formation|partition)|disk_free|vm_memory|total_memory|collect_statistics|management_agent|prometheus|hipe)([._]|$)/.test(
+    key,
+  )
+
+/** @param {Service} service */
+export const rabbitmqSettings = (service) => read(service).settings
+
+/** Why the service may ask for a login or TLS that its settings don't show. @param {Service} service */
+export const rabbitmqDoubts = (service) => [
+  ...service.doubts,
+  ...read(service).doubts,
+  ...withoutFile(service).map((variable) => `the file of ${variable} is missing`),
+]
+
+/** @param {Service} service */
+function read({ env: own, files, images }) {
+  /** @type {string[]} */ const doubts = []
+  const envFiles = [...FOLDERS.map((folder) => `${folder}/rabbitmq-env.conf`), own.get('RABBITMQ_CONF_ENV_FILE') ?? '/']
+  const lines = envFiles.map((path) => files.read(path)).join('\n')
+  /** @type {Map<string, string>} */ const env = new Map()
+  for (const [, name, value] of lines.matchAll(/^(?:export )?(?:RABBITMQ_)?(\w+)=(.*)$/gm))
+    env.set(`RABBITMQ_${name}`, value.trim().replace(/^(["'])(.*)\1$/, '$2'))
+  for (const pair of own) env.set(...pair)
   const isBitnami = images.some((image) => image.includes('bitnami'))
   const settings = new Map(isBitnami ? Object.entries({ default_user: 'user', default_pass: 'bitnami' }) : [])
   if (/^(yes|true|1)$/.test(env.get('RABBITMQ_LOAD_DEFINITIONS') ?? ''))
@@ -29,38 +57,51 @@ export function rabbitmqSettings({ env, files, images }) {
 
   const named = ['RABBITMQ_CONFIG_FILE', 'RABBITMQ_CONFIG_FILES', 'RABBITMQ_ADVANCED_CONFIG_FILE']
     .flatMap((name) => env.get(name) || [])
+    .concat(ARGUMENTS.flatMap((name) => /(?:^|\s)-config\s+"?([^\s"]+)/.exec(env.get(name) ?? '')?.[1] ?? []))
     .flatMap((path) => [path, `${path}.conf`, `${path}.config`, ...files.filesIn(path)])
   const usual = FOLDERS.flatMap((folder) => [...files.filesIn(folder), ...files.filesIn(`${folder}/conf.d`)])
-  const erlang = ['RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS', 'RABBITMQ_SERVER_START_ARGS'].map(
-    (name) => env.get(name) ?? '',
-  )
+  /** @type {[source: string, text: string][]} */ const erlang = []
   for (const path of new Set(
     [...usual, ...named].filter((one) => /\.conf(ig)?$/.test(one) && !one.endsWith('-env.conf')),
   )) {
     const text = files.read(path) ?? ''
-    if (path.endsWith('.config')) erlang.push(text.replace(/^[ \t]*%.*/gm, ''))
+    if (path.endsWith('.config')) erlang.push([path, text])
     for (const [, key, value] of text.matchAll(/^[ \t]*([\w.-]+)[ \t]*=(.*)$/gm))
       settings.set(
         key,
         valueOf(value.trim()).replace(/\$\((\w+)\)/g, (_, name) => env.get(name) ?? ''),
       )
   }
-  for (const [, key, value] of erlang.join('\n').matchAll(ERLANG)) settings.set(key, value)
+  for (const [source, text] of [...erlang, ...ARGUMENTS.map((name) => [name, env.get(name) ?? ''])]) {
+    const found = ARGUMENTS.includes(source) ? settingsOfArguments(text) : settingsOfFile(text)
+    const unclear = found?.flatMap(([key, value]) => (value === '' && !key.includes('ciphers') ? key : [])).join()
+    if (FOR_ACCESS.test(unclear ?? text)) doubts.push(`tabmq can't read the settings for logins or TLS in ${source}`)
+    const lists = new Set(found?.flatMap(([key]) => LIST.exec(key)?.[0] ?? []))
+    for (const key of settings.keys()) if (lists.has(LIST.exec(key)?.[0] ?? '')) settings.delete(key)
+    // What can't be read is named among the settings without an effect.
+    for (const [key, value] of found ?? [[source, '']]) settings.set(key, value)
+  }
 
   for (const [variable, key] of Object.entries(VARIABLES)) {
     const secret = env.get(`${variable}_FILE`)
     const value = env.get(variable) || (secret && files.read(secret)?.trim())
     if (value && (isBitnami || !ONLY_BITNAMI.includes(variable))) settings.set(key, value)
   }
-  return settings
+  return { settings, doubts }
 }
 
-/** A warning for each variable whose file is not at hand. @param {import('../compose/service.js').Service} service */
-export const missingFiles = ({ name, env, files }) =>
+/** A warning for each variable whose file is not at hand. @param {Service} service */
+export const missingFiles = (service) =>
+  withoutFile(service).map(
+    (variable) => `ignored ${variable} of ${service.name}, whose file is not mounted from a file that exists`,
+  )
+
+/** @param {Service} service */
+const withoutFile = ({ env, files }) =>
   [...Object.keys(VARIABLES), 'RABBITMQ_CONFIG', 'RABBITMQ_ADVANCED_CONFIG'].flatMap((prefix) => {
     const path = env.get(`${prefix}_FILE`)
     const isMissing = path && !['', '.conf', '.config'].some((ending) => files.has(path + ending))
-    return isMissing ? `ignored ${prefix}_FILE of ${name}, whose file is not mounted from a file that exists` : []
+    return isMissing ? `${prefix}_FILE` : []
   })
 
 /** @param {string} text after the `=` */

@@ -36,11 +36,12 @@ export function rolesOf(services) {
 
 /** @param {Service} service @returns {Role} */
 function roleOf(service) {
-  const { env, commands } = service
+  const { env, startCommands: commands } = service
   const name = service.name.toLowerCase()
   const images = imageNames(service)
   const words = commands.flat()
-  if (words.some((word) => word.includes('kafka-server-start')) || startsRedpanda(service)) return kafkaRole(service)
+  if (words.some((word) => word.includes('kafka-server-start')) || startsRedpanda({ ...service, commands }))
+    return kafkaRole(service)
   if (words.some((word) => word.includes('zookeeper-server-start'))) return 'zookeeper'
   if (images.some((image) => KAFKA_IMAGE.test(image))) return runsKafka(service) ? kafkaRole(service) : 'other'
   if (images.some((image) => image.includes('zookeeper'))) return 'zookeeper'
@@ -95,7 +96,7 @@ function publishesListener(service) {
 
 /** False if the service has a broker's image or variables only for a command of its own. @param {Service} service */
 function runsKafka(service) {
-  const words = service.commands.flat()
+  const words = service.startCommands.flat()
   if (words.length === 0)
     return !isCompanion(service.name.toLowerCase()) || hasKafkaVariables(service) || Boolean(service.published()?.size)
   if (words.some((word) => STARTS_KAFKA.test(word)) || words[0] === 'start') return true
@@ -113,6 +114,6 @@ function kafkaRole(service) {
   const roles = byName(kafkaConfigs(service))['process.roles'] ?? service.env.get('NODE_ROLE')
   const isController = roles
     ? roles.includes('controller') && !roles.includes('broker')
-    : service.commands.flat().some((word) => word.endsWith('controller.properties'))
+    : service.startCommands.flat().some((word) => word.endsWith('controller.properties'))
   return isController ? 'controller' : 'kafka'
 }

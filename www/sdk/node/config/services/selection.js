@@ -1,4 +1,5 @@
 // Which services of a compose project start, and why the others don't.
+import { UNKNOWN } from '../compose/shell.js'
 import { absenceOf } from '../text-files.js'
 import { rolesOf } from './roles.js'
 
@@ -11,6 +12,11 @@ const REASONS = {
   controller: 'the brokers are their own controllers',
   other: 'not a broker',
 }
+
+const REGISTRY = /(schema[-_]?registry|apicurio-registry|karapace)(?![-_]ui)/i
+const HAS_TOOLS = /(kafka|cp-server|redpanda|rabbitmq)$/
+/** The images' own scripts. */
+const OF_IMAGE = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami)\/|(entrypoint|\/run|start(-kafka)?)\.sh$|(^|\/)bin\//
 
 /**
  * Throws if no service is a broker, or if a broker's declaration is wrong.
@@ -43,15 +49,25 @@ export function selectServices(services, profiles, warn) {
   /** @type {Map<Service, string>} */ const skipped = new Map()
   for (const service of services) {
     const reason = REASONS[roles.get(service) ?? 'other']
-    if (reason) skipped.set(service, reason)
+    const isRegistry = REGISTRY.test([service.name, ...service.images].join(' '))
+    if (reason) skipped.set(service, isRegistry ? 'tabmq has no schema registry' : reason)
     else if (service.replicas === 0) skipped.set(service, 'it has no replicas')
     else if (!isActive(service)) skipped.set(service, `only with --compose-profile ${service.profiles[0]}`)
     else if (service.errors.length > 0) throw new Error(`${service.name}: ${service.errors[0]}`)
     else {
       for (const sentence of service.warnings) warn(sentence)
+      if (service.edited.length > 0)
+        warn(`ignored what the commands of ${service.name} change in its settings: ${service.edited.join(', ')}`)
       for (const path of service.files.missing()) warn(`${service.name} mounts ${path}, which is ${absenceOf(path)}`)
     }
     if (!isActive(service) || service.replicas === 0) roles.delete(service)
+    else if (service.images.some((image) => HAS_TOOLS.test(image))) {
+      for (const error of service.errors) warn(error)
+      for (const path of service.unread.filter((one) => !OF_IMAGE.test(one)))
+        warn(
+          `ignored the script ${path.replaceAll(UNKNOWN, '…')} of ${service.name}, which is not among its mounted files`,
+        )
+    }
   }
   return { roles, skipped }
 }

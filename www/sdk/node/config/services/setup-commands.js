@@ -37,7 +37,8 @@ export function changeOf(words) {
     const [path] = MANAGEMENT_PATH.exec(words.join(' ')) ?? []
     return path && `curl ${path}`
   }
-  if (words.includes(UNKNOWN) && words.includes('--create') && words.includes('--topic')) return 'kafka-topics --create'
+  if (words.some((word) => word.endsWith(UNKNOWN)) && words.includes('--create') && words.includes('--topic'))
+    return 'kafka-topics --create'
   // Redpanda's image has rpk as its entrypoint.
   if (/^(topic|acl|security|cluster)\b/.test(words[0])) names.unshift('rpk')
   const at = names.findIndex((name) => TOOLS.some(([tool]) => tool.test(name)))
@@ -65,8 +66,13 @@ export class SetupCommands {
 
   /** A warning for the commands that nothing has read. @param {Service} service */
   warningFor(service) {
-    const names = new Set(changesOf(service).flatMap((words) => (this.#applied.has(words) ? [] : changeOf(words))))
-    return names.size > 0 ? `ignored these commands of ${service.name}: ${[...names].join(', ')}` : undefined
+    const [unknown, undecided] = [service.commands, service.inCases].map((commands) =>
+      [...new Set(commands.flatMap((words) => (!this.#applied.has(words) && changeOf(words)) || []))].join(', '),
+    )
+    const names = [unknown, undecided && `${undecided} (tabmq can't tell whether the script gets there)`].filter(
+      Boolean,
+    )
+    return names.length > 0 ? `ignored these commands of ${service.name}: ${names.join('; ')}` : undefined
   }
 
   /** For the line about a skipped service. Undefined if it changes nothing. @param {Service} service */

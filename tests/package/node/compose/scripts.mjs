@@ -1,0 +1,32 @@
+// Setup scripts, and the topics that they create when bash runs them with MODE=dev. `make compare` checks that.
+
+/** @param {string} script */
+export const spelledOut = (script) =>
+  script.replaceAll('NEW', 'kafka-topics --create --topic').replaceAll('LIST', 'kafka-topics --list')
+
+export const SCRIPTS = [
+  ["cat <<EOF\nit's time\nNEW no\nEOF\nNEW a; echo 'done'", 'a'],
+  ["cat <<-'A' <<B; NEW a\n\t$(NEW no)\n\tA\nNEW no\nB\nNEW b", 'a b'],
+  ["x=$(cat <<EOF\nit's (\nEOF\n)\nNEW a", 'a'],
+  ['while read t; do NEW $t; done <<EOF\na\n$MODE\nEOF', 'a dev'],
+  ["bash <<EOF\nNEW a\nEOF\ncat >s.sh <<'EOF'\nNEW $1\nexit\nNEW no\nEOF\nsh s.sh b; NEW c", 'a b c'],
+  ['NEW a; exit 0; NEW no', 'a'],
+  ['(exit); echo | exit; NEW a; exec NEW b; NEW no', 'a b'],
+  ['if [ "$MODE" = prod ]; then t=no; elif test $MODE != dev; then t=no; else t=a; fi; NEW $t', 'a'],
+  ['[[ $MODE == d* && -n $MODE ]] && NEW a || NEW no; [ 1 -gt 2 ] && NEW no || NEW b', 'a b'],
+  ['false && NEW no; true || NEW no; sleep 0 && date && NEW a || true && NEW b', 'a b'],
+  ['case $MODE in prod) NEW no;; test|dev) NEW a;; *) NEW no;; esac', 'a'],
+  ['for t in a no b c; do [ $t = no ] && continue; NEW $t; if [ $t = b ]; then break; fi; done', 'a b'],
+  ['function f { { NEW $1; }; return; NEW no; }\nfunction g() { NEW no; }\nf a', 'a'],
+  ['t=a; f () { local t=b; [ -z "$2" ] && NEW $t; }; f x; (t=no); echo no | read t; NEW $t', 'b a'],
+  ["t=no; export u=b; sh -c 'NEW ${t:-a}; NEW $u; NEW $1' sh c", 'a b c'],
+  [': ${t:=a}; e=; NEW $t; NEW ${u:-${MODE}}; NEW ${u:-"b"}${e-no}; NEW "$(echo "c")"', 'a dev b c'],
+  ['while false; do NEW no; done; until true; do NEW no; done; all=(); for t in "${all[@]}" a; do NEW $t; done', 'a'],
+  ['for t in a b; do if LIST | grep -q "^$t$"; then continue; fi; NEW $t; done', 'a b'],
+  ['set -e; all=$(LIST); echo "$all" | grep -qx a || NEW a; [ -z "$(LIST | grep "b")" ] && NEW b', 'a b'],
+  ['kafka-topics --describe --topic a >/dev/null 2>&1; if [ $? -ne 0 ]; then NEW a; fi', 'a'],
+  ['set -eu; n=0; until LIST; do n=$((n+1)); [ $n -gt 9 ] && exit 1; done; date || { echo no; exit 1; }; NEW a', 'a'],
+  ['w() { for i in {1..3}; do if date; then return 0; fi; done; exit 1; }; w; NEW a', 'a'],
+  ['for i in $(seq 3); do if LIST; then NEW a; exit 0; fi; done; exit 1', 'a'],
+  ['echo a | while read t; do [[ -z "$t" || "$t" =~ ^[[:space:]]*# ]] && continue; NEW $t; done', 'a'],
+].map(([script, topics]) => [spelledOut(script), topics])

@@ -1,0 +1,76 @@
+// What a container runs, and what its commands do to the settings of its own broker, which tabmq doesn't follow.
+import { posix } from 'node:path'
+import { UNKNOWN, commandsOf, flagValues } from './shell.js'
+import { scalarOf } from './yaml.js'
+
+const STARTS_BROKER =
+  /(kafka|zookeeper)-server-start|rabbitmq-server|redpanda start|\/docker\/(run|launch)|\/run\.sh|start-kafka|activemq (console|start)|artemis run/
+const SETTING =
+  /^(KAFKA|RABBITMQ|ACTIVEMQ|ARTEMIS)_\w+$|((server|kafka|broker)\.properties|rabbitmq[^/]*\.conf(ig)?|advanced\.config|(activemq|broker)\.xml|(redpanda|bootstrap)\.yaml)$|^\/etc\/rabbitmq/
+const SECURE_LISTENER = /(listeners|protocol[._]map)\W.{0,1000}(sasl|ssl)/i
+const ASKS_FOR_LOGIN = new RegExp(
+  String.raw`protocol[._]map=${UNKNOWN}|client[._]auth\W+required|enable_sasl\W+true|default_(user|pass)|load_definitions|definitions\.local|auth_(backends|mechanisms)|ssl_options|AuthenticationPlugin|\b(ACTIVEMQ|ARTEMIS)_\w*PASSWORD`,
+  'im',
+)
+
+/** Kafka's default protocol map names each protocol. @param {string} text */
+const linesIn = (text) => text.replace(/^[ \t]*#.*|\b(\w+):\1\b/gm, '').split('\n')
+
+/** Tells whether settings that are not applied may ask for more of a login or TLS than these. @param {string} applied */
+export function restrictsMoreThan(applied) {
+  const known = new Set(linesIn(applied))
+  const isSecured = [...known].some((line) => SECURE_LISTENER.test(line))
+  const isNew = (/** @type {string} */ line) => !known.has(line) && !(isSecured && /advertised/i.test(line))
+  return (/** @type {string} */ text) =>
+    linesIn(text).some((line) => isNew(line) && (ASKS_FOR_LOGIN.test(line) || SECURE_LISTENER.test(line)))
+}
+
+export const mayRestrict = restrictsMoreThan('')
+
+/**
+ * Splits a `command` or an `entrypoint` as Compose does, which uses no shell.
+ * @param {unknown} command @param {(clause: string, dropped?: string[]) => void} warn
+ */
+export function wordsOf(command, warn) {
+  if (typeof command !== 'string') return Array.isArray(command) ? command.map(scalarOf) : undefined
+  const PART = /'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*"|\\./gs
+  const unescaped = (/** @type {string} */ text) =>
+    text.replace(/\\(.)/gs, (_, /** @type {string} */ letter) => {
+      if (letter === '\n') warn('continues a line with a backslash, which Compose would remove')
+      return { n: '\n', t: '\t', '\n': '' }[letter] ?? letter
+    })
+  /** @type {string[]} */ const words = []
+  for (const match of command.matchAll(new RegExp(String.raw`(\d>|[;&|<>])|(?:${PART.source}|[^\s\\;&|<>])+`, 'gs'))) {
+    if (match[1]) {
+      warn(`ends at its first ${match[1]}, because Compose uses no shell`, command.slice(match.index).split(/[\s;&|]+/))
+      break
+    }
+    const word = match[0].replace(PART, (part) =>
+      part[0] === "'" ? part.slice(1, -1) : unescaped(part[0] === '"' ? part.slice(1, -1) : part),
+    )
+    if (match[0] !== '\\\n') words.push(word)
+  }
+  return words
+}
+
+/**
+ * @param {Parameters<typeof commandsOf>[0]} starts @param {import('./mounts.js').ContainerFiles} files
+ * @returns {import('./shell.js').Script} whose edits are only those of a broker's settings
+ */
+export function scriptOf(starts, files) {
+  const script = commandsOf(starts, files)
+  const isStart = (/** @type {string[]} */ words) => words[0] !== 'echo' && STARTS_BROKER.test(words.join(' '))
+  const edits = script.edits.filter(
+    ([target, text]) => SETTING.test(target) || (/[./]/.test(target) && mayRestrict(text)),
+  )
+  // Whichever way its script takes, a broker's container starts the broker.
+  const possible = script.commands.some(isStart) ? [] : script.inCases.filter(isStart)
+  script.commands.push(...possible.slice(0, 1))
+  for (const words of possible.filter((one) => String(one) !== String(possible[0]))) {
+    const texts = words.map((word) => (word.endsWith('.properties') && files.read(word)) || word)
+    edits.push(['the start command', texts.join('\n')])
+  }
+  for (const text of script.commands.filter(isStart).flatMap((words) => flagValues(words, '--override')))
+    if (text.includes(UNKNOWN)) edits.push([`--override ${/^[\w.-]*/.exec(text)}`.trim(), text])
+  return { ...script, edits: edits.map(([target, text]) => [posix.basename(target).replaceAll(UNKNOWN, '…'), text]) }
+}
