@@ -87,7 +87,10 @@ test("configs come from each image's variables, files and flags", (t) => {
   const redpanda =
     'redpanda start --kafka-addr in://0.0.0.0:1,out://0.0.0.0:2 --set redpanda.default_topic_partitions=5'
   for (const [service, expected] of /** @type {[object, object][]} */ ([
-    [kafka({ KAFKA_CFG_NUM_PARTITIONS: '2', KAFKA_NUM_PARTITIONS: '9' }), { 'num.partitions': '2' }],
+    [
+      kafka({ KAFKA_CFG_NUM_PARTITIONS: '2', KAFKA_NUM_PARTITIONS: '9' }, { image: 'bitnami/kafka' }),
+      { 'num.partitions': '2' },
+    ],
     [kafka({}, { volumes: ['./conf:/mnt/shared/config:ro'] }), { 'num.partitions': '3', 'log.roll.ms': '6' }],
     [
       kafka({ N: '4' }, { command: ['sh', '-c', start], volumes: ['./conf/server.properties:/etc/my.properties'] }),
@@ -126,6 +129,7 @@ test('topics come from variables, and from commands that are only read', (t) => 
         command: `"\n# it's ${CREATE} --topic no\n${CREATE} \\\n --topic a && ${CREATE} --topic b\n"`,
       },
       ['a:-1:-1', 'b:-1:-1'],
+      /^a command of init continues a line with a backslash/,
     ],
     [
       { command: `bash -c 'for t in a $$MORE; do ${CREATE} --topic x-$$t; done'`, environment: { MORE: 'b c' } },
@@ -145,9 +149,11 @@ test('topics come from variables, and from commands that are only read', (t) => 
     [{ command: `sh -c '${CREATE} --topic $$(cat name)'` }, [], /only running the file's commands/],
     [{ command: `${CREATE} --topic a`, profiles: ['seed'] }, []],
     [
-      { command: ['sh', '-c', `case x in\n make) ${CREATE} --topic a;;\nesac; if true; then ${CREATE} --topic b; fi`] },
+      {
+        command: ['sh', '-c', `case $$X in\n make) ${CREATE} --topic a;;\nesac; if true; then ${CREATE} --topic b; fi`],
+      },
       ['b:-1:-1'],
-      /^ignored these commands of init: kafka-topics --create$/,
+      /^ignored these commands of init: kafka-topics --create \(tabmq can't tell/,
     ],
     [{ command: ['sh', '-c', 'f() { f; f; f; f; }; f'] }, []],
     [
