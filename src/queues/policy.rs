@@ -13,6 +13,8 @@ pub struct Policy {
     pub priority: i64,
     /// Arguments without their `x-`.
     pub definition: Table,
+    /// Keeps the rules of 0.3.0, which stored it: today's could put its queues under other limits, and drop their messages.
+    pub(crate) has_old_rules: bool,
 }
 
 /// What a policy may apply to.
@@ -75,6 +77,7 @@ impl Policy {
             apply_to: apply_to.into(),
             priority,
             definition,
+            has_old_rules: false,
         })
     }
 
@@ -124,6 +127,15 @@ impl Policy {
         keys.find(|key| !target.supports(key))
     }
 
+    /// True if 0.3.0 gave a queue other settings from this policy. It skipped no policy, and let `x-overflow` win. A stream
+    /// uses a policy only to create its topic.
+    pub(crate) fn differed_for(&self, target: Target, arguments: &Table) -> bool {
+        let overflows = arguments.get("x-overflow").zip(self.definition.get("overflow"));
+        let overrides = overflows.is_some_and(|(argument, own)| argument.as_str() != own.as_str());
+        target != Target::Stream && self.unsupported_key(target).is_some()
+            || target == Target::Quorum && overrides
+    }
+
     /// The policy that applies to a queue or exchange, of those of its virtual host. A queue skips a policy that has a key of
     /// another queue type.
     pub fn choose<'a>(
@@ -136,7 +148,8 @@ impl Policy {
         for (key, policy) in policies.into_iter().rev() {
             if best.is_none_or(|(_, best)| policy.priority > best.priority)
                 && policy.is_for(target)
-                && policy.unsupported_key(target).is_none()
+                && (policy.has_old_rules && target != Target::Stream
+                    || policy.unsupported_key(target).is_none())
                 && policy.fits(name)
             {
                 best = Some((key, policy));

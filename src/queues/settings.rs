@@ -177,6 +177,9 @@ pub(crate) fn chosen_text<'a>(
     let of_argument = arguments.get(format!("x-{key}")).and_then(Value::as_str);
     let of_policy = policy.and_then(|policy| policy.definition.get(key)?.as_str());
     match (kind, key) {
+        (QueueType::Quorum, _) if policy.is_some_and(|policy| policy.has_old_rules) => {
+            of_argument.or(of_policy)
+        }
         (QueueType::Quorum, "overflow") | (QueueType::Stream, _) => of_policy.or(of_argument),
         _ => of_argument.or(of_policy),
     }

@@ -4,8 +4,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { scratch, valuesOf } from '../package/node/folder-tools.mjs'
+import { api } from '../package/node/queue-tools.mjs'
 import { contentsOf, recordsOf } from '../support/contents.mjs'
-import { open, sendTo } from '../support/node.mjs'
+import { open, sendTo, until } from '../support/node.mjs'
 import { test } from '../support/tiers.mjs'
 import { checkQueues } from './queues.mjs'
 
@@ -47,7 +48,7 @@ test('a data folder of version 2 opens, and gets the version that allows credent
   assert.deepEqual([await valuesOf(await open(t, options), 'orders'), stored().version], [[Buffer.from('one')], 3])
 })
 
-for (const release of ['3576a2af']) {
+for (const release of ['3576a2af', '322de5ff']) {
   test(`a data folder of ${release} opens whole, with its queues`, async (t) => {
     await checkQueues(t, await openWhole(t, `${release}/folder.json.gz`))
   })
@@ -62,3 +63,21 @@ for (const release of ['3576a2af']) {
     await checkQueues(t, cluster)
   })
 }
+
+// The classic queue has 50 messages. Its policy has `delivery-limit`, and outranks a general one with a `max-length` of 10.
+test('a queue of 3576a2af keeps a policy that it would skip today, and so its messages', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {})
+  const dataDir = scratch(t)
+  for (const isFirst of [true, false]) {
+    const cluster = await open(t, { dataDir, brokers: 1, config: {} })
+    if (isFirst) await cluster.restore(kept('3576a2af/policies.zip.gz'))
+    const { managementUrl: url } = await cluster.listen({ managementPort: 0 })
+    assert.ok((await api(url, 'definitions', 'POST', (await api(url, 'definitions')).body)).status < 300)
+    const { messages, policy } = (await api(url, 'queues/%2F/orders')).body
+    assert.equal(messages, 50)
+    const warning = new RegExp(`policy '${policy}' applies to queue 'orders' .* as it did in tabmq 0.3.0`)
+    await until('the warning', () => warn.mock.calls.some((call) => warning.test(call.arguments[0])))
+    warn.mock.resetCalls()
+    await cluster.close()
+  }
+})

@@ -168,6 +168,15 @@ impl Queues {
             }
         }
         let (target, kind) = (settings.kind.target(), settings.kind.as_str());
+        if let Some(name) = &queue.policy
+            && chosen.is_some_and(|policy| policy.has_old_rules && policy.differed_for(target, arguments))
+        {
+            let text = format_args!(
+                "policy '{name}' applies to {resource} as it did in tabmq 0.3.0, so that no messages are dropped. RabbitMQ \
+                 would apply it differently. Add a policy for {kind} queues alone, then delete this one."
+            );
+            self.warnings.add("old policies", format!("{kind} {} {name}", queue.vhost), text);
+        }
         for (name, policy) in &vhost.policies {
             if chosen.is_none_or(|chosen| policy.priority > chosen.priority)
                 && policy.is_for(target)

@@ -9,7 +9,7 @@ use crate::queue::{Positions, Queue, Role};
 use crate::settings::{ExchangeSettings, QueueType};
 use crate::store::record::{self, Definition};
 use crate::vhost::{Exchange, Vhost};
-use crate::{DropReason, LoadError, Permission, Queues, Record, User, VhostSpec};
+use crate::{DropReason, LoadError, Permission, Queues, Record, Table, User, VhostSpec};
 
 /// A server takes its first id from the clock, so that it repeats none of an earlier server that the journal has forgotten.
 const IDS_PER_MS: u64 = 1024;
@@ -28,6 +28,7 @@ impl Queues {
         let is_incomplete = self.store.is_incomplete();
         let definitions = self.store.loaded_definitions(&mut self.loading);
         let is_new = definitions.is_empty();
+        let is_old = definitions.iter().any(|(key, value)| record::is_first_format(key, value));
         let (mut orphans, mut positions) = (Vec::new(), SortedMap::new());
         let mut has_policies = false;
         for (key, value) in definitions {
@@ -38,6 +39,9 @@ impl Queues {
             let definition = Definition::read(key.clone(), value)?;
             if is_incomplete {
                 self.repair_vhost_of(&definition)?;
+            }
+            if is_old && let Definition::Queue { vhost, name, spec, .. } = &definition {
+                self.keep_old_rules(vhost, name, &spec.arguments)?;
             }
             if !self.restore(definition, &mut positions)? {
                 orphans.push(key);
@@ -77,6 +81,20 @@ impl Queues {
             self.put_permission("/", "guest", Permission::new(".*", ".*", ".*")?)?;
         }
         self.store.define(record::key(record::FORMAT, &[]), record::format());
+        Ok(())
+    }
+
+    /// Marks the policy that 0.3.0 chose for a queue, if today's rules would change the queue's settings.
+    fn keep_old_rules(&mut self, vhost: &str, queue: &str, arguments: &Table) -> Result<(), LoadError> {
+        let Some(Vhost { policies, .. }) = self.vhosts.get_mut(vhost) else { return Ok(()) };
+        let target = QueueType::of(queue_named(vhost, queue), arguments)?.target();
+        let matching = policies.iter_mut().filter(|(_, policy)| policy.is_for(target) && policy.fits(queue));
+        if let Some((name, policy)) = matching.max_by_key(|(_, policy)| policy.priority)
+            && policy.differed_for(target, arguments)
+        {
+            policy.has_old_rules = true;
+            self.store.define(record::key(record::POLICY, &[vhost, name]), record::policy(policy));
+        }
         Ok(())
     }
 

@@ -127,6 +127,8 @@ impl Queues {
         if policies.get(name).is_none_or(|old| old.pattern() != policy.pattern()) {
             policy.check_cost(queues.keys().chain(exchanges.keys()).map(|name| &**name))?;
         }
+        // A definitions file puts its policies again at each start.
+        policy.has_old_rules |= policies.get(name).is_some_and(|old| old.has_old_rules);
         policy.definition = detach(&policy.definition)?;
         self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
         self.audit_policy(vhost, name, &policy);

@@ -1,5 +1,5 @@
-//! The records of the journal: a stored format, version 1. A position, an entry that JMS concerns and a binding of a
-//! consistent-hash exchange have version 2, and `format` has version 3.
+//! The records of the journal: a stored format, version 1. A position, an entry that JMS concerns, a binding of a
+//! consistent-hash exchange and a policy with the rules of 0.3.0 have version 2, and `format` has version 3.
 //!
 //! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
 //! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset
@@ -63,6 +63,7 @@ const VERSION: u8 = 1;
 const POSITION_VERSION: u8 = 2;
 const JMS_ENTRY_VERSION: u8 = 2;
 const RANKED_BINDING_VERSION: u8 = 2;
+const OLD_RULES_POLICY_VERSION: u8 = 2;
 const FORMAT_VERSION: u8 = 3;
 /// The most bytes in the value of a content's record.
 pub(crate) const PIECE_BYTES: usize = 512 << 10;
@@ -143,6 +144,7 @@ pub(crate) fn is_foreign(key: &Bytes, value: Option<&Bytes>) -> bool {
 /// The newest version of the values with this key. All earlier ones are read too.
 fn newest_version(key: &[u8]) -> u8 {
     match key.first() {
+        Some(&POLICY) => OLD_RULES_POLICY_VERSION,
         Some(&BINDING) => RANKED_BINDING_VERSION,
         Some(&POSITION) => POSITION_VERSION,
         Some(&FORMAT) => FORMAT_VERSION,
@@ -354,6 +356,11 @@ pub(crate) fn format() -> Vec<u8> {
     vec![FORMAT_VERSION]
 }
 
+/// True for the `format` that 0.3.0 wrote.
+pub(crate) fn is_first_format(key: &[u8], value: &[u8]) -> bool {
+    key == [FORMAT] && value == [VERSION]
+}
+
 fn nothing() -> Vec<u8> {
     vec![VERSION]
 }
@@ -395,7 +402,7 @@ pub(crate) fn permission(permission: &Permission) -> Vec<u8> {
 }
 
 pub(crate) fn policy(policy: &Policy) -> Vec<u8> {
-    let mut to = nothing();
+    let mut to = vec![if policy.has_old_rules { OLD_RULES_POLICY_VERSION } else { VERSION }];
     write_long(&mut to, policy.pattern().as_bytes());
     write_short(&mut to, policy.apply_to.as_bytes());
     to.put_i64(policy.priority);
@@ -481,8 +488,9 @@ impl Definition {
                 Self::Permission { vhost: short(key)?, user: short(key)?, permission }
             }
             POLICY => {
-                let policy =
+                let mut policy =
                     Policy::new(&long(value)?, &short(value)?, value.try_get_i64()?, read_table(value)?)?;
+                policy.has_old_rules = version == OLD_RULES_POLICY_VERSION;
                 Self::Policy { vhost: short(key)?, name: short(key)?, policy }
             }
             EXCHANGE => {

@@ -307,3 +307,25 @@ fn a_full_disk_keeps_a_message_until_its_dead_letter_is_committed() {
     h.restart();
     assert_eq!(numbers(&h.peek("q"))[0], 0);
 }
+
+#[test]
+fn a_policy_of_format_1_does_not_override_the_overflow_until_it_is_deleted() {
+    let policy = |overflow| {
+        Policy::new("", "queues", 0, table(&[("max-length", int(1)), ("overflow", text(overflow))])).unwrap()
+    };
+    let mut h = Harness::new();
+    h.declare("q", &[("x-queue-type", text("quorum")), ("x-overflow", text("reject-publish"))]);
+    h.send("q", "a b c");
+    h.store_policy("/", "p", policy("drop-head")).unwrap();
+    h.flush();
+    h.log.append(vec![Record { key: vec![9].into(), value: Some(vec![1].into()) }]);
+    for _ in 0..2 {
+        h.restart();
+        h.flush();
+        assert_eq!(h.counts("q"), (3, 0));
+    }
+    h.delete_policy("/", "p").unwrap();
+    h.put_policy("/", "p", policy("drop-head")).unwrap();
+    h.flush();
+    assert_eq!(h.counts("q"), (1, 0));
+}
