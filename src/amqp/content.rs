@@ -56,7 +56,9 @@ pub struct Assembly {
     head: Vec<u8>,
     key_bytes: usize,
     /// `None` until the header frame has come.
-    body_bytes: Option<usize>,
+    body_bytes: Option<u64>,
+    /// The bytes of the body that have come. Those of a message that is too large are not kept.
+    received: u64,
     body: Vec<u8>,
 }
 
@@ -64,7 +66,15 @@ impl Assembly {
     pub fn new(exchange: Name, routing_key: &[u8], mandatory: bool) -> Self {
         let mut head = Vec::with_capacity(routing_key.len() + PROPERTIES_BYTES_USUAL);
         head.extend_from_slice(routing_key);
-        Self { mandatory, exchange, head, key_bytes: routing_key.len(), body_bytes: None, body: Vec::new() }
+        Self {
+            mandatory,
+            exchange,
+            head,
+            key_bytes: routing_key.len(),
+            body_bytes: None,
+            received: 0,
+            body: Vec::new(),
+        }
     }
 
     pub fn held_bytes(&self) -> usize {
@@ -82,7 +92,13 @@ impl Assembly {
                     .because("expected content body, got non content body frame instead"));
             }
         };
-        Ok(self.body.len() == size)
+        // Only after the last frame, as in RabbitMQ: amqplib reuses the number of a closed channel while it still sends.
+        if self.received == size && size > BODY_BYTES_MAX {
+            return Err(Code::PRECONDITION_FAILED.because(format!(
+                "message size {size} is larger than configured max size {BODY_BYTES_MAX}"
+            )));
+        }
+        Ok(self.received == size)
     }
 
     pub fn finish(self) -> Publish {
@@ -98,30 +114,28 @@ impl Assembly {
     }
 
     /// Returns the size of the body.
-    fn add_header(&mut self, payload: Bytes) -> Result<usize, Exception> {
+    fn add_header(&mut self, payload: Bytes) -> Result<u64, Exception> {
         let header =
             ContentHeader::decode(payload).map_err(|_| expected_header("non content header frame"))?;
         if header.class != BASIC_CLASS {
             return Err(expected_header(&format!("one for class {}", header.class)));
         }
-        if header.body_size > BODY_BYTES_MAX {
-            return Err(Code::PRECONDITION_FAILED.because(format!(
-                "message size {} is larger than configured max size {BODY_BYTES_MAX}",
-                header.body_size
-            )));
-        }
         self.head.reserve_exact(header.properties.len());
         self.head.extend_from_slice(&header.properties);
-        Ok(*self.body_bytes.insert(header.body_size as usize))
+        Ok(*self.body_bytes.insert(header.body_size))
     }
 
-    fn add_body(&mut self, part: &[u8], size: usize) -> Result<(), Exception> {
-        let length = self.body.len() + part.len();
-        if length > size {
+    fn add_body(&mut self, part: &[u8], size: u64) -> Result<(), Exception> {
+        self.received += part.len() as u64;
+        if self.received > size {
             let text =
                 format!("the body frames have more than the {size} bytes that the content header gives");
             return Err(Code::FRAME_ERROR.because(text));
         }
+        if size > BODY_BYTES_MAX {
+            return Ok(());
+        }
+        let (length, size) = (self.received as usize, size as usize);
         // Memory follows the bytes that have come, not the size that is announced, and ends at that size exactly.
         if length > self.body.capacity() {
             let capacity = (length * 4).max(FRAME_BYTES_MAX as usize / 4).min(size);

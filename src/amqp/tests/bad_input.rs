@@ -64,7 +64,7 @@ fn cases() -> Vec<(Vec<u8>, &'static str)> {
         ([on(2, Method::ChannelOpen), on(2, get(""))].concat(), "2 channel.close 404 60.70 NOT_FOUND - no previously declared queue"),
         (on(1, ack(7, true)), "1 channel.close 406 60.80 PRECONDITION_FAILED - unknown delivery tag 7"),
         (on(1, ack(0, false)), "1 channel.close 406 60.80 PRECONDITION_FAILED - unknown delivery tag 0"),
-        (begun([header(1, BODY_BYTES_MAX + 1), raw(3, 1, b"a")].concat()), "1 channel.close 406 60.40 PRECONDITION_FAILED - message size 16777217 is larger than configured max size 16777216"),
+        (begun([header(1, BODY_BYTES_MAX + 1), raw(3, 1, &[0; 2048]).repeat(8192), raw(3, 1, b"a")].concat()), "1 channel.close 406 60.40 PRECONDITION_FAILED - message size 16777217 is larger than configured max size 16777216"),
         (two(confirm_select(), Method::TxSelect), "1 channel.close 406 90.10 PRECONDITION_FAILED - cannot switch from confirm to tx mode"),
         (two(Method::TxSelect, confirm_select()), "1 channel.close 406 85.10 PRECONDITION_FAILED - cannot switch from tx to confirm mode"),
         (on(1, Method::TxCommit), "1 channel.close 406 90.20 PRECONDITION_FAILED - channel is not transactional"),

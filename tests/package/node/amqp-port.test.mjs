@@ -23,6 +23,14 @@ test('amqplib publishes and consumes through the port, until the cluster closes 
   await assert.rejects(client(t, amqpUrl), { code: 'ECONNREFUSED' })
 })
 
+testMore('amqplib opens a new channel at once after a message that is too large', { timeout: 90_000 }, async (t) => {
+  const { connection, channel } = await client(t, (await listening(t)).amqpUrl)
+  const refused = once(channel, 'error')
+  channel.sendToQueue('orders', Buffer.alloc(20e6))
+  assert.match(String(await refused), /406 .* message size 20000000 is larger/)
+  assert.equal((await (await connection.createChannel()).checkQueue('orders')).messageCount, 0)
+})
+
 testMore('a port in use or wrong definitions open no port, and listen can be called again', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const [taken, first] = [await takenPort(t), await freePorts(3)]
