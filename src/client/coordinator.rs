@@ -6,6 +6,7 @@ use tabmq_base::types::BrokerId;
 use tabmq_protocol::messages::{self, FindCoordinatorRequest};
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
+use super::error::may_pass;
 use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, TransactionProtocol};
 use super::{ClientError, NetError, Resource};
 
@@ -133,7 +134,7 @@ impl Coordinator {
         self.salt = net.salt();
         let fatal = match &result {
             Ok(Response::FindCoordinator(body)) => ErrorCode::try_from_code(body.error_code)
-                .filter(|error| !error.is_retriable())
+                .filter(|error| !may_pass(*error))
                 .map(|error| ClientError::protocol(error, body.error_message.as_deref()).to(tag.api)),
             _ => net.fatal(&result),
         };

@@ -62,6 +62,11 @@ impl Reaction {
     }
 }
 
+/// True if a lookup or a heartbeat is repeated after this error. UNKNOWN_SERVER_ERROR does not say that it will last.
+pub(crate) fn may_pass(error: ErrorCode) -> bool {
+    error.is_retriable() || error == ErrorCode::UnknownServerError
+}
+
 /// The kind of a failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FailureKind {
@@ -181,6 +186,12 @@ impl ClientError {
             self.message = format!("{} The last error was {}.", self.message, wire_name(last));
             self.own_code.iter_mut().for_each(|coded| coded.text.clone_from(&self.message));
         }
+        self
+    }
+
+    /// Says that the client repeats the request by itself.
+    pub(crate) fn repeated(mut self, api: ApiKey) -> Self {
+        self.message = format!("{api:?} has failed, and is tried again: {}", self.message);
         self
     }
 

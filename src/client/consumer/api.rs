@@ -183,7 +183,8 @@ pub enum ConsumerEvent {
         /// The records' offsets.
         offsets: Vec<i64>,
     },
-    /// A partition can't be read. The consumer reads the others, and tries this one again.
+    /// A partition can't be read. The consumer reads the others, and tries this one again. Without a partition, a request
+    /// that the consumer repeats by itself has failed, such as an automatic commit.
     PartitionFailed(ClientError),
     /// The consumer can't continue, for example because it lacks a permission. The host must close it.
     Crashed(ClientError),

@@ -17,7 +17,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::super::coordinator::Turn;
-use super::super::error::Reaction;
+use super::super::error::{Reaction, may_pass};
 use super::super::membership::Member;
 use super::super::net::{Lane, RETRY, Tag};
 use super::super::{CallId, ClientError, FailureKind, NetError, Resource, wire_topic};
@@ -89,6 +89,8 @@ pub(super) struct Commits {
     calls: VecDeque<(CallId, Vec<Offsets>, Instant)>,
     /// Why offsets can't be fetched or committed automatically. The consumer takes it, and stops.
     pub failure: Option<ClientError>,
+    /// Of the last commit, so that a lasting error is reported once.
+    last_error: Option<ErrorCode>,
 }
 
 impl Commits {
@@ -107,6 +109,7 @@ impl Commits {
             commit_at: None,
             calls: VecDeque::new(),
             failure: None,
+            last_error: None,
         }
     }
 
@@ -274,7 +277,7 @@ impl Commits {
             Err(error) => Some(turn.net.failure(error)),
         };
         if let Some(error) = error {
-            if error.reaction().is_fatal() {
+            if error.reaction().is_fatal() && !error.code().is_some_and(may_pass) {
                 (self.fetch_at, self.failure) = (None, Some(turn.coordinator.name_in(error)));
             } else if is_elsewhere(&error) {
                 turn.coordinator.lost(turn.now);
@@ -361,11 +364,17 @@ impl Commits {
             }
             Some(failure) if is_elsewhere(failure) => turn.coordinator.lost(turn.now),
             // No call would hear of it, and the records would be read again without a word.
-            Some(failure) if failure.reaction().is_fatal() && call.is_none() => {
+            Some(failure) if failure.reaction() == Reaction::Stop && call.is_none() => {
                 (self.interval, self.failure) = (None, Some(failure.clone()));
+            }
+            Some(failure)
+                if failure.reaction() == Reaction::Report && call.is_none() && error != self.last_error =>
+            {
+                out.events.push_back(ConsumerEvent::PartitionFailed(failure.clone().repeated(tag.api)));
             }
             Some(_) => {}
         }
+        self.last_error = error;
         self.commit_at = failure.as_ref().map(|_| match (error, self.interval) {
             (Some(ErrorCode::UnknownTopicOrPartition), Some(interval)) => turn.now + interval.max(RETRY),
             _ => turn.now + RETRY,

@@ -89,6 +89,10 @@ impl Client for Consumer {
         while let Some((tag, result)) = self.net.pop_result(now) {
             self.on_response(now, tag, result);
         }
+        while let Some(api) = self.net.take_unexplained() {
+            let error = ClientError::protocol(ErrorCode::UnknownServerError, None);
+            self.out.events.push_back(ConsumerEvent::PartitionFailed(error.repeated(api)));
+        }
         if let Some(error) = self.commits.failure.take() {
             self.crash(error);
         }

@@ -8,6 +8,7 @@ use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListO
 use tabmq_protocol::messages::{self, ListOffsetsRequest};
 use tabmq_protocol::{ErrorCode, Response};
 
+use super::super::error::may_pass;
 use super::super::net::{Lane, Net, RETRY, Tag};
 use super::super::{ClientError, NetError, wire_topic};
 use super::options::FetchOptions;
@@ -114,7 +115,7 @@ impl Starts {
                     let tp = TopicPartition::new(topic.name.as_str(), data.partition_index);
                     match ErrorCode::try_from_code(data.error_code) {
                         None => drop(found.insert(tp, data.offset)),
-                        Some(error) if error.is_retriable() => {}
+                        Some(error) if may_pass(error) => {}
                         Some(error) => {
                             let error = ClientError::protocol(error, None).to(tag.api);
                             return Err(error.at(tp.topic.as_str(), Some(tp.partition.0)));

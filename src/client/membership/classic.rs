@@ -32,7 +32,7 @@ use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes};
 
 use super::super::assignor::{Assignment, Assignor, Strategy};
 use super::super::coordinator::Turn;
-use super::super::error::Reaction;
+use super::super::error::{Reaction, may_pass};
 use super::super::net::{Lane, RETRY, Tag};
 use super::super::{ClientError, NetError};
 use super::incremental::without;
@@ -519,7 +519,7 @@ impl Classic {
             Some(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable) => {
                 turn.coordinator.lost(turn.now);
             }
-            Some(error) if Reaction::to(error).is_fatal() => {
+            Some(error) if Reaction::to(error).is_fatal() && !may_pass(error) => {
                 self.refused(ClientError::protocol(error, None).to(ApiKey::Heartbeat));
             }
             Some(error) => {

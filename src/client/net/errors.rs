@@ -3,6 +3,8 @@
 use tabmq_base::sorted::SortedMap;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
+use super::super::error::may_pass;
+
 /// See the file's head.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Errors {
@@ -10,6 +12,8 @@ pub(super) struct Errors {
     pub unsupported: SortedMap<ApiKey, String>,
     /// The last retriable error of a request that prepares a client's work, until a request of that API succeeds.
     pub retried: Option<(ApiKey, ErrorCode)>,
+    /// The lookups and heartbeats whose last answer was UNKNOWN_SERVER_ERROR, and whether that has been reported.
+    pub unexplained: SortedMap<ApiKey, bool>,
 }
 
 impl Errors {
@@ -18,6 +22,7 @@ impl Errors {
             Response::FindCoordinator(body) => body.error_code,
             Response::InitProducerId(body) => body.error_code,
             Response::JoinGroup(body) => body.error_code,
+            Response::Heartbeat(body) => body.error_code,
             Response::SyncGroup(body) => body.error_code,
             Response::ConsumerGroupHeartbeat(body) => body.error_code,
             Response::ShareGroupHeartbeat(body) => body.error_code,
@@ -33,7 +38,16 @@ impl Errors {
             }
             _ => return,
         };
-        match ErrorCode::try_from_code(code).filter(|error| error.is_retriable()) {
+        let api = response.key();
+        if code != ErrorCode::UnknownServerError.code() {
+            self.unexplained.remove(&api);
+        } else if matches!(
+            api,
+            ApiKey::FindCoordinator | ApiKey::Heartbeat | ApiKey::OffsetFetch | ApiKey::ListOffsets
+        ) {
+            self.unexplained.entry(api).or_default();
+        }
+        match ErrorCode::try_from_code(code).filter(|error| may_pass(*error)) {
             Some(error) => self.retried = Some((response.key(), error)),
             None => self.retried = self.retried.filter(|(api, _)| *api != response.key()),
         }

@@ -238,6 +238,12 @@ impl Net {
         self.errors.retried.map(|(_, error)| error)
     }
 
+    /// A request that is repeated after UNKNOWN_SERVER_ERROR. Each series of such answers is returned once.
+    pub(crate) fn take_unexplained(&mut self) -> Option<ApiKey> {
+        let mut all = self.errors.unexplained.iter_mut();
+        all.find_map(|(api, is_reported)| (!std::mem::replace(is_reported, true)).then_some(*api))
+    }
+
     /// The first error in the metadata of the wanted topics.
     pub(crate) fn metadata_error(&self) -> Option<ErrorCode> {
         let mut topics = self.wanted.iter().filter_map(|topic| self.topics.get(topic));

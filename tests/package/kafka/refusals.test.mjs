@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RejectError } from '../../../dist/sdk/node.js'
-import { open, sendTo } from '../../support/node.mjs'
+import { open, sendTo, until } from '../../support/node.mjs'
 
 const TOPIC = "TOPIC_AUTHORIZATION_FAILED (topic 'orders')"
 const GROUP = "GROUP_AUTHORIZATION_FAILED (group 'billing')"
@@ -75,4 +75,27 @@ test('every client names a denial and its resource, and does not retry it', { ti
     await assert.rejects(hasty.run({ eachMessage: async () => {} }), /The last error was COORDINATOR_NOT_AVAILABLE/)
     fault.clear()
   })
+})
+
+test('a consumer logs an unknown error of its own requests once, and goes on', { timeout: 120_000 }, async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {}, topics: ['orders'] })
+  const [logged, crashes, apis] = [
+    [],
+    [],
+    ['FindCoordinator', 'Heartbeat', 'ListOffsets', 'OffsetCommit', 'OffsetFetch'],
+  ]
+  const kafka = cluster.kafka({ logLevel: 1, logCreator: () => (entry) => logged.push(entry.log.message) })
+  await sendTo(kafka.producer(), 'orders', 'one')
+  for (const api of apis) cluster.injectFault({ api, error: 'UNKNOWN_SERVER_ERROR', count: 2 })
+  const consumer = kafka.consumer({ groupId: 'billing', heartbeatInterval: 100 })
+  let committed
+  consumer.on(consumer.events.CRASH, ({ payload }) => crashes.push(payload.error))
+  consumer.on(consumer.events.COMMIT_OFFSETS, ({ payload }) => (committed = payload.topics[0].partitions[0].offset))
+  await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
+  await consumer.run({ eachMessage: async () => {} })
+  await until('each request has failed', () => logged.length >= apis.length)
+  await sendTo(kafka.producer(), 'orders', 'two')
+  await until('both records are committed', () => committed === '2')
+  const named = logged.map((line) => /(\w+) has failed, and is tried again: /.exec(line)?.[1] ?? line)
+  assert.deepEqual([named.sort(), crashes], [apis, []])
 })

@@ -457,6 +457,7 @@ export class ConsumerRun {
         break
       case 'partitionFailed': {
         const error = typed(payload)
+        if (typeof payload.partition !== 'number') return log.error(error.message, { error })
         log.error(`Can't read a partition: ${error.message}`, { error })
         events.emit(EVENTS.CRASH, { error, groupId: this.#groupId, restart: true })
         break
