@@ -1,13 +1,13 @@
 //! A cluster's catalog: a small database that lists the cluster's brokers.
 
-use rexie::{Rexie, Store, TransactionMode};
+use idb::{Database, ObjectStore as Store, TransactionMode};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_log::io::IoError;
 
 use super::IndexedDb;
-use super::connection::{ATTEMPTS_MAX, io_error, open_without_logs};
+use super::connection::{ATTEMPTS_MAX, io_error, open_without_logs, why};
 use super::migrations::META;
 use super::rows::{bytes_of, value_of};
 
@@ -17,7 +17,7 @@ const OWNER: &str = "owner";
 /// The text of the catalog in database `name`, if there is one.
 #[wasm_bindgen(js_name = readCatalog)]
 pub async fn read_catalog(name: String) -> Result<Option<String>, JsValue> {
-    let read = async |store: &Store| store.get(KEY.into()).await.map_err(io_error);
+    let read = async |store: &Store| answer(store.get(JsValue::from(KEY))).await;
     let value = transact(&name, TransactionMode::ReadOnly, read).await?;
     Ok(value.map(|value| String::from_utf8_lossy(&bytes_of(&value)).into_owned()))
 }
@@ -29,7 +29,7 @@ pub async fn write_catalog(name: String, text: String, epoch: f64) -> Result<(),
         if last_owner(store).await? > epoch {
             return Err(IoError::Other("another tab has taken the cluster over".to_owned()));
         }
-        store.put(&value_of(text.as_bytes()), Some(&KEY.into())).await.map(drop).map_err(io_error)
+        answer(store.put(&value_of(text.as_bytes()), Some(&KEY.into()))).await.map(drop)
     })
     .await
 }
@@ -40,14 +40,20 @@ pub async fn write_catalog(name: String, text: String, epoch: f64) -> Result<(),
 pub async fn begin_ownership(name: String) -> Result<f64, JsValue> {
     transact(&name, TransactionMode::ReadWrite, async |store| {
         let epoch = js_sys::Date::now().max(last_owner(store).await? + 1.0);
-        store.put(&epoch.into(), Some(&OWNER.into())).await.map_err(io_error)?;
+        answer(store.put(&epoch.into(), Some(&OWNER.into()))).await?;
         Ok(epoch)
     })
     .await
 }
 
 async fn last_owner(store: &Store) -> Result<f64, IoError> {
-    Ok(store.get(OWNER.into()).await.map_err(io_error)?.and_then(|last| last.as_f64()).unwrap_or(0.0))
+    Ok(answer(store.get(JsValue::from(OWNER))).await?.and_then(|last| last.as_f64()).unwrap_or(0.0))
+}
+
+async fn answer<T>(
+    request: Result<impl IntoFuture<Output = Result<T, idb::Error>>, idb::Error>,
+) -> Result<T, IoError> {
+    request.map_err(io_error)?.await.map_err(io_error)
 }
 
 /// Runs `work` in one transaction, and again if the browser closes the connection meanwhile.
@@ -63,10 +69,9 @@ async fn transact<T>(
         let is_closed = result.is_err() && database.transaction(&[META], TransactionMode::ReadOnly).is_err();
         if matches!(result, Err(IoError::QuotaExceeded)) {
             // As `Connection::recount`.
-            let _ = attempt(&database, mode, &async |store: &Store| {
-                store.delete(0.into()).await.map_err(io_error)
-            })
-            .await;
+            let _ =
+                attempt(&database, mode, &async |store: &Store| answer(store.delete(JsValue::from(0))).await)
+                    .await;
         }
         database.close();
         attempts += 1;
@@ -79,15 +84,15 @@ async fn transact<T>(
 }
 
 async fn attempt<T>(
-    database: &Rexie,
+    database: &Database,
     mode: TransactionMode,
     work: &impl AsyncFn(&Store) -> Result<T, IoError>,
 ) -> Result<T, IoError> {
     let transaction = database.transaction(&[META], mode).map_err(io_error)?;
-    let result = work(&transaction.store(META).map_err(io_error)?).await?;
-    // rexie does not say why a commit has failed. After requests that have succeeded, the usual cause is lack of space.
-    if transaction.done().await.map_err(io_error)?.is_aborted() {
-        Err(IoError::QuotaExceeded)
+    let store = transaction.object_store(META).map_err(io_error)?;
+    let result = work(&store).await?;
+    if transaction.await.map_err(io_error)?.is_aborted() {
+        Err(why(store.transaction().error()))
     } else {
         Ok(result)
     }

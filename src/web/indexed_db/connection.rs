@@ -11,8 +11,9 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use futures_channel::oneshot;
+use idb::{Database, ObjectStore};
 use js_sys::{Array, Object, Reflect};
-use rexie::{ObjectStore, Rexie};
+use rexie::Rexie;
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
@@ -243,12 +244,12 @@ async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
 }
 
 /// Opens or creates a database that has no logs, so that a migration only has to add the missing stores.
-pub(super) async fn open_without_logs(name: &str) -> Result<Rexie, IoError> {
-    let builder = Rexie::builder(name).version(VERSION);
+pub(super) async fn open_without_logs(name: &str) -> Result<Database, IoError> {
+    let builder = Database::builder(name).version(VERSION);
     let builder =
-        STORES.iter().fold(builder, |builder, store| builder.add_object_store(ObjectStore::new(store)));
+        STORES.iter().fold(builder, |builder, store| builder.add_object_store(ObjectStore::builder(store)));
     builder.build().await.map_err(|error| match error {
-        rexie::Error::IdbError(idb::Error::DomException(exception)) => refused(name, Some(exception)),
+        idb::Error::DomException(exception) => refused(name, Some(exception)),
         error => io_error(error),
     })
 }
@@ -280,7 +281,7 @@ fn refused(name: &str, error: Option<DomException>) -> IoError {
 }
 
 /// Why a transaction or request failed.
-fn why(error: Option<DomException>) -> IoError {
+pub(super) fn why(error: Option<DomException>) -> IoError {
     match error {
         None => IoError::Other("the transaction was aborted".to_owned()),
         Some(error) => named(&error.name(), &error.message()),

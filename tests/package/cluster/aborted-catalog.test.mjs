@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict'
+import { openChromium, startSite } from '../../support/browser.mjs'
+import { testMore } from '../../support/tiers.mjs'
+
+testMore('an aborted write of the catalog is not taken for a full quota', async (t) => {
+  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/pages/blank.html`)
+  const message = await page.evaluate(async (url) => {
+    const { put } = IDBObjectStore.prototype
+    IDBObjectStore.prototype.put = function (...row) {
+      const request = put.apply(this, row)
+      this.count().onsuccess = () => this.transaction.abort()
+      return request
+    }
+    return (await import(url)).createCluster({ name: 'test', brokers: 1 }).catch((error) => error.message)
+  }, '/sdk/index.js')
+  assert.match(message, /the transaction was aborted/)
+})
