@@ -13,7 +13,7 @@ const OTHER_CAUSES = [
 ]
 /** The same for failures without a code. */
 const OTHER_WORDS =
-  /newer version|Unknown config|Invalid value|\.wasm\b|Web Workers|Content.Security.Policy|can't be used: E(NOTDIR|EXIST|NOENT)|it has (?!broker-\d).*, but no /
+  /newer version|Unknown config|Invalid value|\.wasm\b|Web Workers|Content.Security.Policy|can't be used: E(NOTDIR|EXIST|NOENT)|may have the file open|it has (?!broker-\d).*, but no /
 
 /**
  * Adds the hint to an error's message, unless the error is known to have another cause. Its `coded` stays: the page has a

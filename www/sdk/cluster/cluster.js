@@ -73,7 +73,8 @@ export class Cluster {
       }),
       isVoter: (id) => this.#catalog.voters.includes(id),
       fenced,
-      dataDeleted,
+      // In a folder, the other brokers may still have their files.
+      dataDeleted: options.folder ? () => options.folder.warnOfDeletion() : dataDeleted,
     })
     options.folder?.beforeExit(() => this.#workers.haltAll())
     this.#listener = new ExternalListener(this.#workers, feed, this.#closing.signal, loadQueues, () => this.#config)
@@ -114,6 +115,9 @@ export class Cluster {
     // Not earlier: a config that the brokers refuse must not be stored.
     if (store) await this.#catalog.keep(settings, fromFiles)
     this.#options.folder?.upgrade()
+    this.#options.folder?.watch((/** @type {number} */ id) =>
+      this.#workers.end(id, 'crashed', { reason: coded('storedDeleted', 'its data was deleted while it was running') }),
+    )
     warnOfStorage(this.#feed, this.#options, this.#closing.signal)
     const later = [...this.#workers.unanswered]
     await this.#until(

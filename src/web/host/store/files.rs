@@ -75,6 +75,7 @@ impl Files for BrokerFiles {
 
 fn io_error(error: JsValue) -> IoError {
     match field::<String>(&error, "code").unwrap_or_default().as_str() {
+        "DELETED" => IoError::Deleted,
         "ENOSPC" => IoError::QuotaExceeded,
         _ => IoError::Other(field(&error, "message").unwrap_or_default()),
     }

@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
 import { underLease } from './lease.js'
+import { rename } from './rename.js'
 import { syncFolder } from './sync.js'
 
 /** The names of the first files. Those with chunks are named by their number. */
@@ -55,6 +56,7 @@ export class BrokerFiles {
       const descriptor = this.#descriptor(file)
       for (let done = 0; done < bytes.length;)
         done += fs.writeSync(descriptor, bytes, done, bytes.length - done, at + done)
+      if (this.#isDeleted(file, descriptor)) throw Object.assign(new Error('the file was deleted'), { code: 'DELETED' })
       Atomics.add(this.#lease.writes, 0, 1)
     })
   }
@@ -79,7 +81,7 @@ export class BrokerFiles {
       let count = 1
       while (fs.existsSync(`${path}.${count}.aside`)) count++
       this.#close(file)
-      fs.renameSync(path, `${path}.${count}.aside`)
+      rename(path, `${path}.${count}.aside`)
     })
   }
 
@@ -88,7 +90,7 @@ export class BrokerFiles {
     this.#call(() => {
       this.#close(from)
       this.#close(to)
-      fs.renameSync(this.#path(from), this.#path(to))
+      rename(this.#path(from), this.#path(to))
       this.#areNamesSynced = false
     })
   }
@@ -121,6 +123,7 @@ export class BrokerFiles {
     } catch (error) {
       // A user's quota is a full disk, too. Node has no code for it.
       if (error.errno === -constants.errno.EDQUOT) error.code = 'ENOSPC'
+      if (error.code === 'ENOENT' && !fs.existsSync(this.#lease.path)) error.code = 'DELETED'
       if (error.code !== 'EMFILE' && error.code !== 'ENFILE') throw error
       if (this.#open.size === 0) {
         error.message += '. Raise the limit of open files (ulimit -n), or close files and connections.'
@@ -131,6 +134,13 @@ export class BrokerFiles {
     this.#keepOpen(this.#open.size >> 1)
     this.#shortage = { openMax: Math.max(1, this.#open.size), until: performance.now() + SHORTAGE_MS }
     return this.#call(work)
+  }
+
+  /** A descriptor takes writes even after its file was deleted or replaced. @param {number} file @param {number} descriptor */
+  #isDeleted(file, descriptor) {
+    const path = this.#path(file)
+    // Some file systems count no links at all.
+    return !fs.existsSync(path) || (fs.fstatSync(descriptor).nlink === 0 && fs.statSync(path).nlink > 0)
   }
 
   /** Closes all but the most recently used files. @param {number} count */

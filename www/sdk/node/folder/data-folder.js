@@ -1,13 +1,14 @@
 // The folder of a cluster with a `dataDir`: its format's version and catalog in tabmq.json, and a folder for each broker.
 // docs/STORAGE.md describes it.
 import fs from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
 import { TabmqClusterInUseError, TabmqStartError } from '../../base/index.js'
 import { jsonText } from '../config/json-text.js'
 import { Generations, checksumOf } from './generations.js'
 import { newLease, revoke } from './lease.js'
 import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
+import { rename } from './rename.js'
 import { syncFolder } from './sync.js'
 
 /** It guards all formats in the folder. */
@@ -16,11 +17,13 @@ export const FILE = 'tabmq.json'
 const NEXT_FILE = 'tabmq.json.next'
 export const BROKER_NAME = /^broker-\d+$/
 /** What an empty folder may have. */
-const HARMLESS = [NEXT_FILE, 'lost+found', '.DS_Store', '.gitignore', '.gitkeep']
+const HARMLESS = [NEXT_FILE, 'lost+found', '.DS_Store', 'desktop.ini', 'Thumbs.db', '.gitignore', '.gitkeep']
 /** A process that was just killed, or another contender, may have the lock for a moment. */
 const [LOCK_TRIES, LOCK_PAUSE_MS] = [10, 60]
 /** How often the brokers that have written get a new generation. */
 const GENERATION_MS = 5000
+const WATCH_MS = 1000
+const GONE = 'the data folder was deleted while it was in use'
 
 /** @typedef {import('./generations.js').Stored} Stored */
 /**
@@ -35,7 +38,9 @@ const GENERATION_MS = 5000
 export async function openFolder(given, closed, waits) {
   const path = resolve(given)
   try {
-    fs.mkdirSync(path, { recursive: true })
+    fs.mkdirSync(dirname(path), { recursive: true })
+    // It holds messages and password hashes. A folder that exists keeps its mode.
+    fs.mkdirSync(path, { recursive: true, mode: 0o700 })
     // Before the lock, so that a folder that is refused stays untouched.
     readStored(path)
     const release = await lock(path, closed, waits)
@@ -55,6 +60,7 @@ export class DataFolder {
   #path
   #closed
   #original
+  #hasWarned = false
   /** @type {Map<number, import('./lease.js').Lease>} */ #leases = new Map()
   /** The count of each lease's writes at its last generation. @type {WeakMap<object, number>} */
   #counted = new WeakMap()
@@ -89,6 +95,16 @@ export class DataFolder {
     return new Generations(this.#path, this.#stored)
   }
 
+  /** True if the folder was deleted, or has become another cluster's, since it was opened. */
+  get #isGone() {
+    if (!this.#stored) return false
+    try {
+      return readStored(this.#path)?.catalog?.clusterId !== this.#stored.catalog?.clusterId
+    } catch (error) {
+      return error.code === 'ENOENT'
+    }
+  }
+
   /** Replaces the catalog in one step. @param {object} catalog */
   save(catalog) {
     this.#closed.throwIfAborted()
@@ -114,12 +130,13 @@ export class DataFolder {
       this.#write(this.#stored?.catalog, writers)
       for (const { lease, writes } of writers) this.#counted.set(lease, writes)
     } catch {
-      // A full folder must keep working. The next call tries again.
+      // A full folder must keep working, and brokers notice a deleted one. The next call tries again.
     }
   }
 
   /** @param {Stored['catalog']} catalog @param {{ id: number }[]} writers */
   #write(catalog, writers) {
+    if (this.#isGone) throw unusable(this.#path, new Error(GONE))
     const generations = this.#generations.advance(writers.map(({ id }) => id))
     const stored = { format: 'tabmq', version: VERSION, checksum: checksumOf(catalog), generations, catalog }
     const next = join(this.#path, NEXT_FILE)
@@ -131,7 +148,7 @@ export class DataFolder {
       } finally {
         fs.closeSync(file)
       }
-      fs.renameSync(next, join(this.#path, FILE))
+      rename(next, join(this.#path, FILE))
       syncFolder(this.#path)
       this.#stored = stored
     } catch (error) {
@@ -157,6 +174,23 @@ export class DataFolder {
     }
   }
 
+  /** Calls `end` for each broker whose folder is deleted. One that is idle would not notice. @param {(id: number) => void} end */
+  watch(end) {
+    if (this.#closed.aborted) return
+    const timer = setInterval(() => {
+      const isGone = this.#isGone
+      if (isGone) this.warnOfDeletion()
+      for (const id of this.#leases.keys()) if (isGone || !fs.existsSync(this.#pathOf(id))) end(id)
+    }, WATCH_MS).unref()
+    this.#closed.addEventListener('abort', () => clearInterval(timer))
+  }
+
+  warnOfDeletion() {
+    if (!this.#hasWarned)
+      console.warn(`tabmq: files in the data folder ${this.#path} were deleted or moved, so their brokers have stopped`)
+    this.#hasWarned = true
+  }
+
   /** True if a broker has an index or a data file. @param {number} id */
   hasBroker(id) {
     const path = this.#original?.baseOf(id).path ?? this.#pathOf(id)
@@ -179,7 +213,7 @@ export class DataFolder {
       this.#generations.mismatch(id) === 'older'
         ? `its folder is an older copy than the rest of the data folder. Put the current one back, or delete broker-${id}/generation to accept the loss of its later writes`
         : undefined
-    const lease = newLease(this.#pathOf(id), refusal, this.#original?.baseOf(id))
+    const lease = newLease(this.#pathOf(id), this.#isGone ? GONE : refusal, this.#original?.baseOf(id))
     if (this.#closed.aborted) revoke(lease)
     this.#leases.set(id, lease)
     return lease
