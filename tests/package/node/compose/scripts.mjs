@@ -10,6 +10,7 @@ export const SCRIPTS = [
   ["x=$(cat <<EOF\nit's (\nEOF\n)\nNEW a", 'a'],
   ['while read t; do NEW $t; done <<EOF\na\n$MODE\nEOF', 'a dev'],
   ["bash <<EOF\nNEW a\nEOF\ncat >s.sh <<'EOF'\nNEW $1\nexit\nNEW no\nEOF\nsh s.sh b; NEW c", 'a b c'],
+  ['[ -n "$SKIP" ] && exit; if [ -z $T ]; then T=a; fi; NEW $T', 'a'],
   ['NEW a; exit 0; NEW no', 'a'],
   ['(exit); echo | exit; NEW a; exec NEW b; NEW no', 'a b'],
   ['if [ "$MODE" = prod ]; then t=no; elif test $MODE != dev; then t=no; else t=a; fi; NEW $t', 'a'],

@@ -66,7 +66,10 @@ export function resultOf(words, input, mayExist) {
     const { status } = lookUp(patterns.join(' ').replace(/^\^|\\[bs]|\$$/g, ''))
     return { status, output: status === false ? '' : UNKNOWN }
   }
-  if (/^(e?grep|which|type|command|hash|ls|stat|cmp|diff|expr|pgrep|id|read|getopts)$/.test(name))
+  if (
+    String(words) === UNKNOWN ||
+    /^(e?grep|which|type|command|hash|ls|stat|cmp|diff|expr|pgrep|id|read|getopts)$/.test(name)
+  )
     return { status: undefined }
   if (/^(true|false|:|echo|printf|sleep|cd|nc)$/.test(name)) return { status: name !== 'false' }
   if (!words.some((word) => BROKER_TOOL.test(word))) return { status: 'expected' }

@@ -27,6 +27,7 @@ const WORD_COST = 20
 const DEPTH_MAX = 100
 
 const ASSIGNMENT = /^(\w+)(\[[^\]]*\])?(\+?)=(.*)$/s
+const TEST = /^(test|\[\[?)$/
 const SHELL = /(^|\/)(ba|a|da|z)?sh$/
 
 /** @returns {Script} */
@@ -34,9 +35,10 @@ export const emptyScript = () => ({ commands: [], inCases: [], hereDocuments: []
 
 /**
  * @param {{ words: string[], env: Map<string, string>, folder?: string }[]} starts the container's command and its hooks
- * @param {import('./mounts.js').ContainerFiles} files @returns {Script}
+ * @param {import('./mounts.js').ContainerFiles} files
+ * @param {string[]} [foreign] names that something else may have created in a broker @returns {Script}
  */
-export function commandsOf(starts, files) {
+export function commandsOf(starts, files, foreign) {
   const found = emptyScript()
   /** What a subshell can't change for its parent. */
   let shell = {
@@ -48,7 +50,8 @@ export function commandsOf(starts, files) {
   /** @type {Map<string, Command[]>} */ const functions = new Map()
   /** The values that the running function hides. @type {Variables} */ let hidden = new Map()
   /** @type {Map<string, string>} */ const written = new Map()
-  /** The names that a broker may have by now. */ const mentioned = new Set(['guest'])
+  /** The names that a broker may have by now. */ const mentioned = new Set(['guest', ...(foreign ?? [])])
+  /** @type {Set<string>} */ const sought = new Set()
   /** Of the last command. @type {Answer | 'expected'} */ let status = true
   /** The `exit`, `return`, `break` or `continue` that is under way. */ let jump = ''
   /** Those that may be under way. @type {Set<string>} */ const possibleJumps = new Set()
@@ -312,6 +315,11 @@ export function commandsOf(starts, files) {
   function simple(words, input) {
     budget -= words.join().length
     if (words[0]?.startsWith('((') || words[0] === 'let') return calculate(words.join(' '))
+    // As with `${NAME:-}`, a script that asks whether a variable is set expects it from the file.
+    if (TEST.test(words[0]))
+      words = words.map((word, at) =>
+        /^-[nz]$/.test(words[at - 1]) ? word.replace(/^("?)\$\{?(\w+)\}?\1$/, '$1$${$2:-}$1') : word,
+      )
     if (words[0] === '[[') return visit(words.map(textOf), input)
     const { variables, exported } = shell
     const declares = /^(export|local|declare|readonly)$/.test(words[0])
@@ -400,8 +408,8 @@ export function commandsOf(starts, files) {
     const [name = '', ...rest] = words
     budget -= input.length + words.length * WORD_COST
     if (/^(exit|return|break|continue)$/.test(name)) leave(name, rest[0])
-    else if (/^(test|\[\[?)$/.test(name))
-      status = tested(name === 'test' ? rest : rest.slice(0, -1), name === '[[', isFile)
+    else if (TEST.test(name)) status = tested(name === 'test' ? rest : rest.slice(0, -1), name === '[[', isFile)
+    else if (name === 'trap') inSubshell(() => walk([{ kind: 'unreadable', body: parse(rest[0] ?? '') }]))
     else if (name === 'eval') return walk(parse(rest.join(' ')))
     else if (name === 'exec' && rest.length > 0) {
       program(rest, input)
@@ -442,7 +450,7 @@ export function commandsOf(starts, files) {
       found.edits.push([path, sourcesOf(words.slice(0, -1), input)])
       if (name === 'cp' && words.length === 3) written.set(path, isUnsure() ? UNKNOWN : contentsOf(words[1]))
     }
-    const result = resultOf(words, input, (one) => mentioned.has(one))
+    const result = resultOf(words, input, (one) => (sought.add(one), mentioned.has(one)))
     status = result.status
     if (/create|declare|add_/.test(words.join()) && !mentions)
       for (const word of words) mentioned.add(word.replace(/^[\w-]+=/, ''))
@@ -455,7 +463,7 @@ export function commandsOf(starts, files) {
       : 0
     const at = isCalled ? operandAfter(Math.max(0, sh)) : Math.max(0, wrapped)
     const path = words[at] ?? ''
-    const isScript = isCalled || path.endsWith('.sh')
+    const isScript = isSourced || sh === 0 || path.endsWith('.sh')
     const text = at < 0 ? input : isScript || path.includes('/') ? contentsOf(path) : UNKNOWN
     if (text === UNKNOWN && isScript && path && result.status === 'expected') found.unread.push(pathOf(path))
     if (text === UNKNOWN || !(isScript || /^#!.*sh\b/.test(text)))
@@ -500,10 +508,14 @@ export function commandsOf(starts, files) {
   for (const { words, env, folder } of starts) {
     if ((budget -= COMMAND_COST + env.size) <= 0) break
     shell.variables = new Map([...env].map(([name, value]) => [name, [value]]))
+    for (const name of ['HOME', 'HOSTNAME', 'PATH']) if (!env.has(name)) shell.variables.set(name, [UNKNOWN])
     shell.variables.set('PWD', folder ? [folder] : undefined)
     shell.exported = new Set(shell.variables.keys())
     if (words.length > 0) inSubshell(() => visit(words, UNKNOWN))
   }
+  // A script that looks for something without creating it expects that from elsewhere.
+  const expected = [...sought].filter((name) => !mentioned.has(name))
+  if (expected.length > 0 && !foreign) return commandsOf(starts, files, expected)
   // A retry changes nothing more.
   const applied = new Set(found.commands.map(String))
   return { ...found, inCases: found.inCases.filter((words) => !applied.has(String(words))), isCut: budget <= 0 }
