@@ -112,7 +112,7 @@ step_frameworks() { SLOW_APPS=1 step_bundlers; }
 # The package in newer versions of Node, in Bun and in Deno, which npx fetches.
 step_runtimes() {
   local program=tests/package/node/any-runtime.mjs runtime
-  for runtime in node@22 node@24 bun; do npx --yes $runtime $program; done
+  for runtime in node@22 node@24 node@26 bun; do npx --yes $runtime $program; done
   npx --yes deno run --allow-all $program
 }
 step_owners() { TEN_OWNERS=1 by_name --test-name-pattern='ten owners' tests/package/tabs/tabs.test.mjs; }
