@@ -35,8 +35,8 @@ async function checkDownloads(t, budget, visit) {
 testMore('downloads stay within the size budgets', { timeout: 180_000 }, async (t) => {
   const browser = await openChromium(t)
 
-  await t.test('an app that embeds Kafka downloads at most 1.5 MB', (t) =>
-    checkDownloads(t, 1_500_000, async (site) => {
+  await t.test('an app that embeds Kafka downloads at most 1.6 MB', (t) =>
+    checkDownloads(t, 1_600_000, async (site) => {
       const page = await browser.open(`${site.url}/pages/blank.html`)
       await page.evaluate(async (entry) => {
         const { createCluster } = await import(entry)

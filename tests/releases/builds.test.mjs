@@ -13,7 +13,8 @@ const buildOf = (commit) =>
     stdio: ['ignore', 'pipe', 'inherit'],
   }).trim()
 
-for (const commit of RELEASES)
+// Later releases read today's links.
+for (const commit of RELEASES.slice(0, 3))
   testByName(`${commit} says that a link of this build is too new`, async (t) => {
     const site = await startRelease(t, buildOf(commit))
     // The page of an older release has an inline import map.

@@ -10,7 +10,7 @@ import { test, testMore } from '../support/tiers.mjs'
 
 const LONG = { timeout: 300_000 }
 /** The database version of the last release. */
-const RELEASED = 6
+const RELEASED = 8
 
 /** A browser in which these databases are stored. */
 async function withDatabases(t, databases, settings = {}) {

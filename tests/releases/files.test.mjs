@@ -38,7 +38,8 @@ const CONSUMER = {
   fromBeginning: true,
 }
 
-for (const [release, hasTransactions] of Object.entries({ '6da9f85': false, d79f899: true, '3576a2af': true })) {
+for (const release of ['6da9f85', 'd79f899', '3576a2af', '322de5ff']) {
+  const hasTransactions = release !== '6da9f85'
   test(`the snapshot and the exported topics of ${release} are restored whole`, async (t) => {
     const cluster = await open(t)
     const snapshot = await fileOf(release, 'snapshot.zip')
@@ -70,6 +71,8 @@ for (const [release, hasTransactions] of Object.entries({ '6da9f85': false, d79f
   // A link leaves out default values, so a changed default or a new field needs a new version.
   test(`the scenario link of ${release} means what it meant`, async () => {
     const { scenario, unknown } = decode(await inLink(release, 'scenario'))
+    if (release === '322de5ff')
+      return assert.deepEqual([scenario, unknown], [JSON.parse(await fileOf(release, '../scenario.json')), []])
     const { topics, ...rest } = scenario
     assert.deepEqual(rest, {
       ...{ broker: 'kafka', producers: [], rabbitmq: [], activemq: [] },
@@ -101,7 +104,7 @@ const textsOf = async (name, release = 'd79f899') => [
 ]
 const call = (run, name) => JSON.parse(run.call(JSON.stringify({ [name]: {} })))
 
-for (const release of ['d79f899', '3576a2af'])
+for (const release of ['d79f899', '3576a2af', '322de5ff'])
   test(`the Lab plays the script and the lesson of ${release}, from a file and from a link`, async () => {
     await lab
     for (const text of await textsOf('script', release)) {

@@ -21,7 +21,7 @@ async function openWhole(t, path) {
     writeFileSync(join(dataDir, name), bytes, 'base64')
   }
   const cluster = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
-  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 3, 'the releases refuse it now')
+  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 4, 'the releases refuse it now')
   const damage = []
   cluster.on('event', (event) => ['logRecovered', 'logDamaged'].includes(event.type) && damage.push(event))
   const found = await contentsOf(cluster)
@@ -37,7 +37,7 @@ test('a data folder of version 1 with one broker opens whole, and takes records'
   await openWhole(t, 'formats/folder-1.json.gz')
 })
 
-test('a data folder of version 2 opens, and gets the version that allows credentials', async (t) => {
+test('a data folder of version 2 opens, and gets the current version', async (t) => {
   const dataDir = scratch(t)
   const [file, options] = [join(dataDir, 'tabmq.json'), { dataDir, brokers: 1, config: {} }]
   const stored = () => JSON.parse(readFileSync(file, 'utf8'))
@@ -45,7 +45,7 @@ test('a data folder of version 2 opens, and gets the version that allows credent
   await sendTo(first.kafka().producer(), 'orders', 'one')
   await first.close()
   writeFileSync(file, JSON.stringify({ ...stored(), version: 2 }))
-  assert.deepEqual([await valuesOf(await open(t, options), 'orders'), stored().version], [[Buffer.from('one')], 3])
+  assert.deepEqual([await valuesOf(await open(t, options), 'orders'), stored().version], [[Buffer.from('one')], 4])
 })
 
 for (const release of ['3576a2af', '322de5ff']) {

@@ -10,19 +10,11 @@ import { visit, wording } from '../page/lab/tools.mjs'
 import { becomes, says } from '../support/page.mjs'
 import { testMore } from '../support/tiers.mjs'
 
-const SCENARIO_3 = (await readFile(new URL('formats/scenario-3.txt', import.meta.url), 'utf8')).trim().split('\n')
-
 /**
  * The shapes of versions that no release has written. With a release, its files take their place.
  * @type {Record<string, (known: Map<string, string[]>) => string[]>}
  */
-const UNRELEASED = {
-  'scenario.link 3': () => ['#/share', ...SCENARIO_3],
-  'setup.json 3': () => ['.format:string', ...SCENARIO_3],
-  'tabmq.broker 1.1': () => [':string'],
-  'tabmq.colours.rabbitmq 1.1': () => [':list', '[]:string'],
-  'tabmq.visits 1.1': () => [':list', '[]:object', '[].name:string', '[].from:string', '[].isBuilt:boolean'],
-}
+const UNRELEASED = {}
 
 /** The place and type of each part of a JSON value. @returns {string[]} */
 function partsOf(value, place = '') {
@@ -74,7 +66,7 @@ async function filesIn(release) {
 }
 
 testMore('no file, link or stored value changes its shape without a new version', { timeout: 240_000 }, async (t) => {
-  const known = shapesOf(await filesIn('3576a2af'))
+  const known = shapesOf(await filesIn('322de5ff'))
   for (const [name, shape] of Object.entries(UNRELEASED)) known.set(name, shape(known).sort())
   const today = shapesOf(await filesOf(t, fromRoot('dist')))
   for (const [name, shape] of today)

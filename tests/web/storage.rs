@@ -173,7 +173,7 @@ fn entry_of(log: LogId, base: i64, chunk: &[u8]) -> Vec<u8> {
 async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
     let log = LogId::METADATA;
     let key = |base: i64| Array::of2(&log.to_string().into(), &JsValue::from_f64(base as f64));
-    for version in 1..=7 {
+    for version in 1..=8 {
         let name = format!("test/format-{version}");
         let old = database(&name, version).await;
         put(&old, "meta", &"name".into(), b"small").await;
@@ -218,7 +218,7 @@ async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
         assert!(execute(&db, read).await == IoResult::Read(chunks), "format {version}");
         db.close();
         let ours = Rexie::builder(&name).build().await.unwrap();
-        assert_eq!(ours.version().unwrap(), 8, "it has our format's number now");
+        assert_eq!(ours.version().unwrap(), 9, "it has our format's number now");
         ours.close();
     }
 }
@@ -231,7 +231,7 @@ async fn a_connection_makes_way_for_a_newer_version_and_fails_from_then_on() {
     let op = IoOp::WriteMeta { key: "a".to_owned(), value: Bytes::from_static(b"1"), flush: false };
     assert_eq!(execute(&db, op.clone()).await, IoResult::Done);
     let stores = ["meta", "segments", "chunks"];
-    let builder = Rexie::builder(NAME).version(9);
+    let builder = Rexie::builder(NAME).version(10);
     let newer = stores.iter().fold(builder, |builder, name| builder.add_object_store(ObjectStore::new(name)));
     newer.build().await.unwrap().close();
     let refused = execute(&db, op).await;
@@ -256,11 +256,11 @@ async fn a_database_that_was_deleted_under_its_connection_is_not_made_anew() {
 #[wasm_bindgen_test]
 async fn a_database_of_a_newer_version_is_refused_and_stays_as_it_is() {
     const NAME: &str = "test/newer-version";
-    database(NAME, 9).await.close();
+    database(NAME, 10).await.close();
     let Err(refusal) = IndexedDb::open(NAME).await else { panic!("a newer database was opened") };
     assert!(format!("{refusal:?}").contains("written by a newer version of tabmq"), "{refusal:?}");
-    let again = Rexie::builder(NAME).version(9).build().await.unwrap();
-    assert_eq!(again.version().unwrap(), 9);
+    let again = Rexie::builder(NAME).version(10).build().await.unwrap();
+    assert_eq!(again.version().unwrap(), 10);
     again.close();
 }
 

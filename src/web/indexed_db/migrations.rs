@@ -25,7 +25,7 @@ pub const STORES: [&str; 4] = [META, SEGMENTS, CHUNKS, JOURNAL];
 type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
 
 /// The step with index n migrates from version n to n + 1.
-const STEPS: [Step; 8] = [to_1, to_2, to_3, to_4, to_5, to_6, to_7, to_8];
+const STEPS: [Step; 9] = [to_1, to_2, to_3, to_4, to_5, to_6, to_7, to_8, to_9];
 
 /// The current version.
 pub const VERSION: u32 = STEPS.len() as u32;
@@ -78,5 +78,10 @@ fn to_7(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
 
 /// From here on the metadata log and its snapshots may have records of SCRAM credentials.
 fn to_8(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
+    Ok(())
+}
+
+/// From here on the catalog lists lost records, which older code would forget.
+fn to_9(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }

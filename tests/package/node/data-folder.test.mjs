@@ -208,7 +208,7 @@ testMore('a folder has one cluster at a time, and the lock of a killed process i
 test('a foreign, newer or damaged folder is refused untouched', async (t) => {
   for (const [name, text, message] of /** @type {const} */ ([
     ['notes.txt', 'mine', /neither empty nor a cluster's: it has notes\.txt/],
-    ['tabmq.json', '{"format":"tabmq","version":4}', /has version 4, not 3, and needs a newer version of tabmq/],
+    ['tabmq.json', '{"format":"tabmq","version":5}', /has version 5, not 4, and needs a newer version of tabmq/],
     ['tabmq.json', '{"format":"tab', /damaged: .*JSON/],
   ])) {
     const dataDir = scratch(t)

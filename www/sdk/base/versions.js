@@ -6,7 +6,7 @@ import { coded } from './coded.js'
 export const MESSAGES_VERSION = 1
 
 /** As in src/web/indexed_db/migrations.rs. */
-export const DATABASE_VERSION = 8
+export const DATABASE_VERSION = 9
 
 /** Tabs share a cluster only if this is equal: each must also be able to open the data when the owner ends. */
 export const TAB_VERSION = `${MESSAGES_VERSION}.${DATABASE_VERSION}`

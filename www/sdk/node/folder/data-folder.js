@@ -12,7 +12,7 @@ import { rename } from './rename.js'
 import { syncFolder } from './sync.js'
 
 /** It guards all formats in the folder. */
-export const VERSION = 3
+export const VERSION = 4
 export const FILE = 'tabmq.json'
 const NEXT_FILE = 'tabmq.json.next'
 export const BROKER_NAME = /^broker-\d+$/
@@ -297,7 +297,7 @@ export function readStored(path) {
   if (stored instanceof Error) throw refused(`has a ${FILE} that is damaged: ${stored.message}`)
   if (stored?.format === 'tabmq' && stored.version > VERSION)
     throw refused(`has version ${stored.version}, not ${VERSION}, and needs a newer version of tabmq`)
-  if (stored?.format !== 'tabmq' || ![1, 2, VERSION].includes(stored.version) || !stored.catalog)
+  if (stored?.format !== 'tabmq' || ![1, 2, 3, VERSION].includes(stored.version) || !stored.catalog)
     throw refused(`has a ${FILE} that is damaged, or not a cluster's`)
   // A changed digit in a setting could make retention delete records.
   if ('checksum' in stored && stored.checksum !== checksumOf(stored.catalog))
