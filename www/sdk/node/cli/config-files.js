@@ -32,7 +32,10 @@ export function readPlan(flags, overrides) {
     isFolder(path) ? orRefuse(() => projectIn(path, process.env)) : { paths: [path], env: process.env },
   )
   const paths = projects.flatMap((project) => project.paths)
-  const files = paths.map((path) => ({ path, text: textOf(contentsOf('--config-file', path)) }))
+  const files = paths
+    .map((path) => ({ path, text: textOf(contentsOf('--config-file', path)) }))
+    // An override file with only comments is no server.properties, which would add a Kafka broker.
+    .filter(({ path, text }, at) => at === 0 || !/\.ya?ml$/.test(path) || /^[ \t-]*[^\s#-]/m.test(text))
   const stored = flags['data-dir'] ? storedBrokers(flags['data-dir']) : undefined
   // The brokers' own checks tell which configs they would refuse.
   initSync({ module: readFileSync(new URL(WASM_NAME, import.meta.url)) })

@@ -39,7 +39,8 @@ export function readLimited(path, bytesMax = FILE_BYTES_MAX) {
   const file = openSync(path, 'r')
   try {
     const { size } = fstatSync(file)
-    const [chunk, chunks] = [Buffer.alloc(1 << 16), []]
+    const chunk = Buffer.alloc(1 << 16)
+    const chunks = []
     // A pipe has no size, and a file can grow.
     for (let total = 0; Math.max(size, total) <= bytesMax;) {
       const count = readSync(file, chunk)

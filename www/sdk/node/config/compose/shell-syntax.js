@@ -176,7 +176,8 @@ export function parse(script) {
       return take('do') ? { kind: 'for', words, body: list('done') } : fail()
     }
     if (keyword === 'case') {
-      const [subject, arms] = [word(), []]
+      const subject = word()
+      const arms = []
       for (skip('\n', 'in'); !take('esac'); skip('\n', ';;')) {
         take('(')
         const patterns = [word()]
