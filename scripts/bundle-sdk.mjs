@@ -9,6 +9,7 @@
 //   ui.js       serves the page in ui/, for `cluster.ui()`
 //   ws.cjs      the npm package ws, for WebSockets in Node; loaded when the first one is opened
 //   amqplib.cjs   the npm package amqplib; loaded for a migration to RabbitMQ
+//   keystores.cjs   the npm packages jks-js and node-forge; loaded for a Java keystore
 //   amqp.js, amqp.inline.js, amqp.lazy.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
 //   amqp-shims.js and amqp-plugin.js   let amqplib run in a page; kafkajs-shims.js and kafkajs-plugin.js do that for kafkajs
 //   model.js and archive.js   other parts that only the page (www/js) uses
@@ -262,6 +263,7 @@ await bundle('cli.js', { format: 'esm', source: 'node/cli/command.js', node: tru
 await bundle('ui.js', { format: 'esm', source: 'node/ui.js', node: true })
 await bundle('ws.cjs', { format: 'cjs', source: 'node/ws.js', node: true })
 await bundle('amqplib.cjs', { format: 'cjs', source: 'node/migrate/rabbitmq/amqplib.js', node: true })
+await bundle('keystores.cjs', { format: 'cjs', source: 'node/config/services/keystores.cjs', node: true })
 await bundle('inline.js', {
   format: 'esm',
   source: 'index.js',

@@ -15,6 +15,8 @@ const PACKAGE = [
   'amqplib',
   'properties-file',
   'yaml',
+  'jks-js',
+  'node-forge',
   '@ungap/structured-clone',
   'buffer',
   'events',

@@ -45,6 +45,7 @@ use bytes::Bytes;
 
 pub use connections::{Conn, SEND_BUFFER_BYTES};
 pub use faults::{Fault, FaultFilters, FaultHit, FaultRule, FaultRules, FaultSource};
+pub use logins::OfferLogin;
 pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
 pub use senders::Sender;
 

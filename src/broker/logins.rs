@@ -29,6 +29,8 @@ const HELD_BYTES_MAX: usize = 32 * 1024 * 1024;
 pub(super) struct Logins {
     pub users: ConfiguredUsers,
     pending: SortedMap<Conn, Pending>,
+    /// Connections that are served without a login, but may begin one.
+    offered: SortedMap<Conn, Nonce>,
     /// When to close each pending connection. One that waits for keys has no deadline, because its client is not late.
     deadlines: Timers<Conn>,
     waiting_for_keys: VecDeque<Conn>,
@@ -67,6 +69,7 @@ impl Logins {
 
     pub fn closed(&mut self, conn: Conn) {
         self.pending.remove(&conn);
+        self.offered.remove(&conn);
         self.deadlines.cancel(&conn);
     }
 
@@ -77,6 +80,20 @@ impl Logins {
 
     pub fn next_deadline(&self) -> Option<Instant> {
         earliest(self.deadlines.next(), self.waiting_for_keys.front().map(|_| Instant(0)))
+    }
+}
+
+/// For a port that serves clients both with and without a login.
+pub trait OfferLogin {
+    /// If this client sends SaslHandshake, it must complete the login. Call it right after `Input::Opened`.
+    fn offer_login(&mut self, conn: Conn, nonce: Nonce);
+}
+
+impl OfferLogin for Broker {
+    fn offer_login(&mut self, conn: Conn, nonce: Nonce) {
+        if self.connections.is_open(conn) {
+            self.logins.offered.insert(conn, nonce);
+        }
     }
 }
 
@@ -160,6 +177,14 @@ impl Broker {
         };
         if let LoginBody::AlterCredentials(_) = request.body {
             return self.forward_credentials(now, place, &request, frame);
+        }
+        if let (LoginBody::Handshake(_), Some(nonce)) =
+            (&request.body, self.logins.offered.remove(&place.conn))
+        {
+            self.connections.reply(place, Reply::None);
+            self.require_login(now, place.conn, nonce);
+            let length = (frame.len() as u32).to_be_bytes();
+            return self.login_received(now, place.conn, &[&length[..], &frame[..]].concat());
         }
         let message = "SaslAuthenticate request received after successful authentication";
         self.connections.reply_frame(place, request.refuse(ErrorCode::IllegalSaslState, message));

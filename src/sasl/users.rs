@@ -4,7 +4,7 @@
 use tabmq_base::sorted::{SortedMap, SortedSet};
 
 use crate::scram::{ITERATIONS_MIN, Keys};
-use crate::{ScramMechanism, Secret};
+use crate::{Mechanism, ScramMechanism, Secret};
 
 const SALT_BYTES: usize = 24;
 
@@ -38,9 +38,10 @@ pub struct ConfiguredUsers {
     salt_key: Secret,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 struct User {
-    password: Secret,
+    plain: Option<Secret>,
+    scram: SortedMap<ScramMechanism, Secret>,
     /// Derived at the first login, because each takes milliseconds.
     keys: SortedMap<ScramMechanism, Keys>,
 }
@@ -49,8 +50,26 @@ impl ConfiguredUsers {
     /// `salt_key` must be cryptographically random. Brokers with the same key name the same salts, so that a client needs
     /// to derive its keys only once.
     pub fn new(passwords: impl IntoIterator<Item = (String, Secret)>, salt_key: Secret) -> Self {
-        let user = |(name, password)| (name, User { password, keys: SortedMap::new() });
-        Self { users: passwords.into_iter().map(user).collect(), salt_key }
+        let mut users = Self { users: SortedMap::new(), salt_key };
+        for (name, password) in passwords {
+            for mechanism in Mechanism::ALL {
+                users.set_password(&name, mechanism, password.clone());
+            }
+        }
+        users
+    }
+
+    /// Sets a user's password for one mechanism.
+    pub fn set_password(&mut self, name: &str, mechanism: Mechanism, password: Secret) {
+        let mut user = self.users.remove(name).unwrap_or_default();
+        match mechanism {
+            Mechanism::Plain => user.plain = Some(password),
+            Mechanism::Scram(mechanism) => {
+                user.keys.remove(&mechanism);
+                user.scram.insert(mechanism, password);
+            }
+        }
+        self.users.insert(name.to_owned(), user);
     }
 
     /// Whether this user has a configured password.
@@ -63,7 +82,7 @@ impl ConfiguredUsers {
         match change_of(changes, name, mechanism) {
             Some(Change::Set(credential)) => Some(credential.iterations),
             Some(Change::Deleted) => None,
-            None => self.contains(name).then_some(ITERATIONS_MIN),
+            None => self.has_scram(name, mechanism).then_some(ITERATIONS_MIN),
         }
     }
 
@@ -85,9 +104,14 @@ impl ConfiguredUsers {
         let Some(user) = self.users.get_mut(name).filter(|user| !user.keys.contains_key(&mechanism)) else {
             return false;
         };
-        let salted = mechanism.salted_password(&user.password, &salt, ITERATIONS_MIN);
+        let Some(password) = user.scram.get(&mechanism) else { return false };
+        let salted = mechanism.salted_password(password, &salt, ITERATIONS_MIN);
         user.keys.insert(mechanism, mechanism.keys(&salted));
         true
+    }
+
+    pub(crate) fn has_scram(&self, name: &str, mechanism: ScramMechanism) -> bool {
+        self.users.get(name).is_some_and(|user| user.scram.contains_key(&mechanism))
     }
 
     pub(crate) fn keys(&self, name: &str, mechanism: ScramMechanism) -> Option<&Keys> {
@@ -103,7 +127,8 @@ impl ConfiguredUsers {
     pub(crate) fn has_password(&self, name: &str, password: &[u8]) -> bool {
         // Comparing hashes hides the password's length.
         let hash = |bytes| ScramMechanism::Sha256.hash(bytes);
-        self.users.get(name).is_some_and(|user| hash(user.password.expose()) == hash(password))
+        let own = self.users.get(name).and_then(|user| user.plain.as_ref());
+        own.is_some_and(|own| hash(own.expose()) == hash(password))
     }
 }
 

@@ -1,6 +1,6 @@
 // A broker's worker: loads the module the page compiled, opens the broker, announces it, and from then on passes
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
-import init, { BrokerHost, onGarbage, useFaults } from './tabmq.js'
+import init, { BrokerHost, acceptWithOptionalLogin, onGarbage, useFaults } from './tabmq.js'
 import { MESSAGES_VERSION, because, countGarbage, otherScript } from './base/index.js'
 import { Reserve, answerPulse, brokerFaults, confirmHalt, headroom, standStill } from './broker/index.js'
 
@@ -87,8 +87,10 @@ function acceptFrom(acceptor) {
   // This worker may run the broker again, with other acceptors.
   const own = host
   acceptor.onmessage = (/** @type {MessageEvent<import('./messages.js').ToAcceptor | null>} */ { data }) => {
-    if (data && host === own)
-      host.acceptClient(data.end, data.host, data.reached, data.listener ?? 0, data.mustLogIn ?? false)
+    if (!data || host !== own) return
+    const { end, reached, listener = 0 } = data
+    if (data.mayLogIn) acceptWithOptionalLogin(host, end, data.host, reached, listener)
+    else host.acceptClient(end, data.host, reached, listener, data.mustLogIn ?? false)
   }
 }
 

@@ -100,7 +100,7 @@ impl Exchange {
         let user = unescape_name(escaped)?;
         let (salt, iterations, stored_keys) = match change_of(changes, &user, mechanism) {
             Some(Change::Set(stored)) => (stored.salt.clone(), stored.iterations, Some(stored.keys.clone())),
-            None if users.contains(&user) => (users.salt(&user, mechanism), ITERATIONS_MIN, None),
+            None if users.has_scram(&user, mechanism) => (users.salt(&user, mechanism), ITERATIONS_MIN, None),
             _ => return None,
         };
         if identity.is_some_and(|identity| identity != escaped) {
@@ -127,7 +127,7 @@ impl Challenge {
         }
         let (mechanism, user) = (self.mechanism, self.user.clone());
         let Some(keys) = self.stored_keys.as_ref().or(users.keys(&user, mechanism)) else {
-            return users.contains(&user).then_some(Outcome::Wait(Need::Keys(user, mechanism)));
+            return users.has_scram(&user, mechanism).then_some(Outcome::Wait(Need::Keys(user, mechanism)));
         };
         let signed = [self.signed.as_bytes(), without_proof.as_bytes()].concat();
         mechanism.verify_proof(keys, &signed, &proof).then(|| {

@@ -2,10 +2,12 @@
 
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
+use web_sys::MessagePort;
 
-use tabmq_sasl::Secret;
+use tabmq_broker::OfferLogin;
 use tabmq_sasl::server::Nonce;
 use tabmq_sasl::users::ConfiguredUsers;
+use tabmq_sasl::{Mechanism, Secret};
 
 use super::BrokerHost;
 use crate::args::FromJs;
@@ -23,14 +25,35 @@ pub(super) fn nonce() -> Nonce {
     nonce
 }
 
+/// As `acceptClient`, for a client that may log in but doesn't have to.
+#[wasm_bindgen(js_name = acceptWithOptionalLogin)]
+pub fn accept_with_optional_login(
+    broker: &BrokerHost,
+    port: MessagePort,
+    host: String,
+    reached: Option<String>,
+    listener: u8,
+) {
+    let conn = broker.open_client(port, host, reached, listener);
+    broker.inner.broker.borrow_mut().offer_login(conn, nonce());
+}
+
 #[wasm_bindgen]
 impl BrokerHost {
-    /// Sets the users that have passwords: a list of `[name, password]`. `salt_key` is random, and the same at all brokers.
+    /// Sets the users that have passwords: a list of `[name, password]`, or of `[name, password, mechanism]` for one
+    /// mechanism. `salt_key` is random, and the same at all brokers.
     #[wasm_bindgen(js_name = setUsers)]
     pub fn set_users(&self, users: &JsValue, salt_key: &[u8]) -> Result<(), JsValue> {
-        let users: Vec<(String, String)> = FromJs::from_js(users)?;
-        let users = users.into_iter().map(|(name, password)| (name, Secret::new(password)));
-        self.inner.broker.borrow_mut().set_users(ConfiguredUsers::new(users, Secret::new(salt_key)));
+        let passwords: Vec<(String, String, Option<String>)> = FromJs::from_js(users)?;
+        let mut users = ConfiguredUsers::new([], Secret::new(salt_key));
+        for (name, password, only) in passwords {
+            for mechanism in Mechanism::ALL {
+                if only.as_deref().is_none_or(|only| only == mechanism.name()) {
+                    users.set_password(&name, mechanism, Secret::new(password.clone()));
+                }
+            }
+        }
+        self.inner.broker.borrow_mut().set_users(users);
         Ok(())
     }
 

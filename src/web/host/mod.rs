@@ -185,6 +185,13 @@ impl BrokerHost {
         listener: u8,
         must_log_in: bool,
     ) {
+        let conn = self.open_client(port, host, reached, listener);
+        if must_log_in {
+            self.inner.turn(|broker, now| broker.require_login(now, conn, logins::nonce()));
+        }
+    }
+
+    fn open_client(&self, port: MessagePort, host: String, reached: Option<String>, listener: u8) -> Conn {
         let this = self.inner.this.clone();
         let conn = self.inner.clients.open(port, host.clone(), reached.is_some(), move |number, data| {
             if let Some(inner) = this.upgrade() {
@@ -195,9 +202,7 @@ impl BrokerHost {
         if let Some(reached) = reached {
             self.inner.broker.borrow_mut().set_listener(conn, listener, reached);
         }
-        if must_log_in {
-            self.inner.turn(|broker, now| broker.require_login(now, conn, logins::nonce()));
-        }
+        conn
     }
 
     /// As `advertise` and `advertiseHosts`, which stand for listener 0.

@@ -74,7 +74,7 @@ test("an advertised address that is not the broker's own is taken for that of a 
   })
   const own = await cluster.listen()
   assert.deepEqual(await toldAt(own[0]), ['proxy:19092', 'proxy:19093'])
-  assert.match(warnings(), /advertised.listeners sends clients to proxy:19092. If that does not lead here/)
+  assert.match(warnings(), /advertised.listeners sends clients to proxy:19092. If clients can't reach/)
 })
 
 test('an address that no client could use is refused, and listen can be called again', async (t) => {

@@ -200,11 +200,8 @@ test("Kafka's configs give several listeners, and one whose port is in use takes
   const kafka = await connectKafka({ brokers: addresses, sasl })
   defer(t, () => kafka.close())
   await sendTo(kafka.producer(), 'orders', 'x')
-  assert.match(warnings(), /listener SECURE is SASL_PLAINTEXT here. For SASL_SSL, set tls/)
-  assert.match(
-    warnings(),
-    RegExp(`INSIDE sends clients to 127.0.0.1:${inside}, because kafka:${inside} may not lead here`),
-  )
+  assert.match(warnings(), /listener SECURE is open without TLS, for this machine only, because tls is not set/)
+  assert.match(warnings(), RegExp(`INSIDE tells clients to connect to 127.0.0.1:${inside} instead of kafka:${inside}`))
   assert.match(warnings(), RegExp(`listener BUSY of broker 1 has port \\d+, because ${busy} is not free`))
 
   // A client may look for localhost only at ::1, on a machine that has this address.

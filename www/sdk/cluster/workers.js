@@ -328,7 +328,7 @@ export class Workers {
     this.#tellAll(listener, { type: 'advertise', ports, hosts, listener })
   }
 
-  /** Tells all brokers who can log in with a password. @param {[name: string, password: string][]} users */
+  /** Tells all brokers who can log in with a password. @param {[name: string, password: string, mechanism?: string][]} users */
   setUsers(users) {
     this.#tellAll('users', { type: 'setUsers', users, saltKey: crypto.getRandomValues(new Uint8Array(32)) })
   }

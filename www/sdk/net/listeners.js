@@ -19,7 +19,8 @@ const PORT_WAIT_MS = 2000
  *   (node/ports/acceptors.js), now or when it starts
  * @property {(ports: [number, number][], hosts: [number, string][], listener?: number) => void} advertise tells the
  *   brokers the port of each broker on a listener, and the host of those that advertise one
- * @property {(users: [name: string, password: string][]) => void} setUsers tells the brokers who can log in
+ * @property {(users: [name: string, password: string, mechanism?: string][]) => void} setUsers tells the brokers
+ *   who can log in
  * @property {AbortSignal} closed
  * @property {() => Record<string, unknown>} config the brokers' configs, as the user has given them
  * @property {import('../cluster/external-listener.js').LoadQueues} loadQueues

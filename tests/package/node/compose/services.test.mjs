@@ -192,7 +192,7 @@ test('users come from JAAS, variables and commands, if a listener has SASL', (t)
     assert.deepEqual(withServices(t, services, { 'jaas.conf': jaas }).users, users)
 })
 
-test('a certificate in PEM is used, and another keystore is named', async (t) => {
+test('a certificate in PEM is used, and a damaged keystore is named', async (t) => {
   const { cert, key } = await certificate(t)
   const locked = createPrivateKey(key).export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'p' })
   const SSL = { KAFKA_LISTENERS: 'SSL://:9093', KAFKA_SSL_KEY_PASSWORD: 'p' }
@@ -204,8 +204,9 @@ test('a certificate in PEM is used, and another keystore is named', async (t) =>
   const [chain, line] = [cert, key].map((pem) => pem.replaceAll('\n', ' '))
   const properties = `listeners=SSL://:1\nssl.keystore.certificate.chain=${chain}\nssl.keystore.key=${line}`
   assert.deepEqual(planned(t, { 'server.properties': properties }).tls, { cert, key })
-  assert.match(withServices(t, having('store.jks'), files).warnings.join(), /^k .* neither JKS .* --tls-cert/)
-  assert.deepEqual(withServices(t, having('store.jks'), files, { hasTls: true }).warnings, [])
+  const unmet = (given) => withServices(t, having('store.jks'), files, given).brokers[0].demands.get('SSL').unmet
+  assert.match(unmet()[0].cause, /store.jks .* not valid JKS/)
+  assert.deepEqual(unmet({ hasTls: true }), [])
 })
 
 test("RabbitMQ's ports, user and definitions are found in each usual place", (t) => {

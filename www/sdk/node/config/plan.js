@@ -1,20 +1,23 @@
 // From the files of `--config-file` to what the command starts. It reads the files that they refer to, but runs none of
 // their commands and connects to none of their addresses.
 import { dirname, resolve } from 'node:path'
+import { needsLogin } from '../ports/kafka/index.js'
 import { loadProject, within } from './compose/project.js'
 import { VARIABLE, parseConfigFile } from './config-file.js'
 import { configNamed } from './config-names.js'
 import { activemqService } from './services/activemq.js'
-import { clusterIdIn, nodeIdOf, securityIn, sharedConfigs } from './services/kafka.js'
+import { clusterIdIn, nodeIdOf, sharedConfigs } from './services/kafka.js'
+import { demandsIn, oneCluster } from './services/kafka-clusters.js'
 import { kafkaConfigs } from './services/kafka-configs.js'
-import { listeningOf, usableConfig } from './services/kafka-ports.js'
+import { usableConfig } from './services/kafka-ports.js'
 import { topicsOfVariables, withCommands } from './services/kafka-topics.js'
 import { usersOfCommands } from './services/kafka-users.js'
 import { rabbitmqService } from './services/rabbitmq.js'
+import { readRedpanda, startsRedpanda } from './services/redpanda.js'
 import { selectServices } from './services/selection.js'
 import { SetupCommands } from './services/setup-commands.js'
 import { usableTopics } from './services/start-topics.js'
-import { readText } from './text-files.js'
+import { readBytes, readText } from './text-files.js'
 
 const BROKERS_MAX = 9
 
@@ -35,6 +38,7 @@ const BROKERS_MAX = 9
  * @property {string[]} [topics] the names in `--topic`
  * @property {boolean} [hasUsers]
  * @property {boolean} [hasTls]
+ * @property {boolean} [insecure] of `--insecure-ports`
  */
 /** @typedef {ReturnType<typeof planOf>} Plan */
 
@@ -55,19 +59,24 @@ export function planOf(files, given, warn) {
     const { roles, skipped } = servicesOf(composeFiles, given, warn)
     const commands = [...roles.keys()].flatMap((service) => service.commands)
     const kafka = [...roles.keys()].filter((service) => roles.get(service) === 'kafka')
-    const all = brokersOf(kafka, parsed, given, warn)
+    const active = [...roles.keys()]
+    const { kept: all, others } = oneCluster(brokersOf(kafka, active, parsed, given, warn), active, given, warn)
     const count = given.brokers ?? Math.max(1, Math.min(all.length, BROKERS_MAX))
     const brokers = all.slice(0, count)
     for (const service of kafka.filter((one) => !brokers.some((broker) => broker.service === one)))
       skipped.set(service, `the cluster has only ${count} broker${count === 1 ? '' : 's'}`)
+    for (const { service } of others)
+      if (service) skipped.set(service, `its logins or TLS differ from ${all[0].name}'s`)
+    const demands = brokers.flatMap(demandsIn)
+    const users = demands.flatMap(({ users = [] }) => users)
 
-    const { refusalOf, overrides = [], topics: taken = [], hasUsers = false, hasTls = false } = given
+    const { refusalOf, overrides = [], topics: taken = [], hasUsers = false } = given
     const overridden = overrides.map(([name]) => configNamed(name))
     const countIs = `the number of brokers ${given.isStored ? 'in the data folder' : '(--brokers)'}`
     const limits = { count, countIs, refusalOf }
-    const [setup, active] = [new SetupCommands(), [...roles.keys()]]
+    const setup = new SetupCommands()
     const ofVariables = all.flatMap(({ env }) => topicsOfVariables(env))
-    const listening = brokers.map((broker) => ({ name: broker.name, nodeId: nodeIdOf(broker), ...listeningOf(broker) }))
+    const listening = brokers.map((broker) => ({ name: broker.name, nodeId: nodeIdOf(broker), ...broker.listening }))
     warnOfSharedPorts(listening, warn)
     // If a Kafka listener of the file needs users, the flag is meant for that one. But other machines never get around it.
     const hasSasl = listening.some(({ protocols }) => protocols.some((protocol) => protocol.startsWith('SASL')))
@@ -80,7 +89,10 @@ export function planOf(files, given, warn) {
       configs: sharedConfigs(brokers, { ...limits, overridden }, warn),
       topics: usableTopics(withCommands(ofVariables, all.length > 0 ? active : []), { ...limits, taken, setup }, warn),
       clusterId: clusterIdIn(brokers, warn),
-      ...securityIn(brokers, commands, { hasUsers, hasTls }, warn),
+      /** One password of each user. */
+      users: users.length > 0 ? Object.fromEntries(users.map(([name, password]) => [name, password])) : undefined,
+      tls: demands.find(({ tls }) => tls && !tls.ciphers)?.tls,
+      kafkaHasLogin: demands.some(needsLogin),
       /** True if `--user` applies to the queue server's ports. */
       queuesTakeUsers,
       queueServices: queueServicesOf(roles, { setup, hasUsers: queuesTakeUsers, warn }),
@@ -145,10 +157,11 @@ function servicesOf(files, { env, profiles }, warn) {
 
 /**
  * In the order of their node ids. The files that have only configs count for each of them.
- * @param {Service[]} services @param {{ path: string, configs?: Config[] }[]} files @param {Given} given
- * @param {Warn} warn @returns {(Broker & { service?: Service })[]}
+ * @param {Service[]} services @param {Service[]} senders of commands
+ * @param {{ path: string, configs?: Config[] }[]} files @param {Given} given
+ * @param {Warn} warn @returns {Broker[]}
  */
-function brokersOf(services, files, { overrides = [] }, warn) {
+function brokersOf(services, senders, files, { overrides = [] }, warn) {
   const firstCompose = files.findIndex((file) => !file.configs)
   const configsOf = (/** @type {typeof files} */ some) => some.flatMap(({ configs = [] }) => configs)
   const [below, above] = [
@@ -167,14 +180,22 @@ function brokersOf(services, files, { overrides = [] }, warn) {
   if (services.length === 0) {
     const plain = files.findLast((file) => file.configs)
     const read = (/** @type {string} */ path) => readText(resolve(dirname(plain?.path ?? ''), path))
-    return plain ? [{ ...described([], new Map()), images: [], commands: [], read }] : []
+    const bytes = (/** @type {string} */ path) => readBytes(resolve(dirname(plain?.path ?? ''), path))
+    return plain ? [{ ...described([], new Map()), images: [], commands: [], read, bytes }] : []
   }
   const brokers = services.flatMap((service) => {
     const { name, images, commands, files: mounted, replicas } = service
     if (replicas > BROKERS_MAX)
       warn(`${name} has ${replicas} replicas, but a cluster has at most ${BROKERS_MAX} brokers`)
     const read = (/** @type {string} */ path) => mounted.read(path)
-    const common = { ...described(kafkaConfigs(service), service.env), service, name, images, commands, read }
+    const bytes = (/** @type {string} */ path) => mounted.bytes(path)
+    const { configs, doubts } = startsRedpanda({ ...service, commands: service.startCommands })
+      ? readRedpanda(
+          service,
+          senders.filter((one) => !services.includes(one)),
+        )
+      : { configs: kafkaConfigs(service), doubts: [] }
+    const common = { ...described(configs, service.env), service, name, images, commands, read, bytes, doubts }
     return Array.from({ length: Math.min(replicas, BROKERS_MAX) }, (_, at) => ({
       ...common,
       published: service.published(at),

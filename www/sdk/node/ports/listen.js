@@ -12,10 +12,10 @@ import {
   whole,
 } from '../../base/index.js'
 import { advertiseRule } from './kafka/advertised.js'
-import { CertificateNames } from './kafka/certificate-names.js'
 import { FROM_COMMAND, configuredListeners } from './kafka/configured-listeners.js'
+import { usersOfFiles, withinFile } from './kafka/listener-access.js'
 import { givenListeners, listenersRule } from './kafka/listener-option.js'
-import { Listeners } from './kafka/listeners.js'
+import { Listeners, rowOf } from './kafka/listeners.js'
 import { hasLogin, hasTls } from './kafka/protocols.js'
 import { SECURITY_OPTIONS, checkSecurity } from '../security/index.js'
 
@@ -49,10 +49,11 @@ export async function listen(door, given) {
     )
   const command = given[FROM_COMMAND]
   const ids = door.brokers().map(({ id }) => id)
-  const setting = { host, ids, ...secured, names: secured.tls && new CertificateNames(secured.tls.cert) }
+  const setting = { host, ids, ...secured, command }
   const planned = listeners
-    ? { listeners: givenListeners(listeners, setting), warnings: [] }
-    : configuredListeners(door.config(), { ...setting, port, advertise, command })
+    ? { listeners: givenListeners(listeners, setting).map((one) => withinFile(one, setting)), warnings: [] }
+    : configuredListeners(door.config(), { ...setting, port, advertise })
+  const open = planned.listeners.filter(({ isOpen = true }) => isOpen)
 
   const hasQueues = Object.values(forQueues).some((option) => option !== undefined)
   if (origins.length > 0 && forQueues.stompWsPort === undefined) warn('origins has no effect without stompWsPort')
@@ -66,14 +67,14 @@ export async function listen(door, given) {
   }
 
   // Its thread starts while the queue server does.
-  const listening = new Listeners(door, planned.listeners, setting)
+  const listening = new Listeners(door, open, setting)
   let queuePorts
   try {
     // The checked texts, since a user's object may be one that can't be sent to a thread.
     const security = { users: secured.users && Object.fromEntries(secured.users), tls: secured.tls }
     const options = { host, origins: [...origins], stompDialect, ...security, ...forQueues }
     if (hasQueues) queuePorts = await listenForQueues(door, options)
-    await listening.open()
+    await listening.open(command?.usersAreFromFiles ? usersOfFiles(open, warn) : secured.users)
     door.closed.throwIfAborted()
   } catch (error) {
     listening.end()
@@ -85,12 +86,16 @@ export async function listen(door, given) {
     listening.urls = queuePorts.urls
     door.closed.addEventListener('abort', queuePorts.close)
   }
+  for (const listener of planned.listeners) {
+    if (listener.warning) warn(listener.warning)
+    command?.report?.(rowOf(listener, listening.portsOf(listener)))
+  }
   for (const warning of new Set([...planned.warnings, ...listening.warnings()])) warn(warning)
   return listening
 }
 
 /** @param {string} warning */
-const warn = (warning) => console.warn(`tabmq: ${warning}`)
+const warn = (warning) => console.warn(`tabmq: ${warning.replace(/\p{Cc}/gu, '\ufffd')}`)
 
 /**
  * @param {import('../../net/listeners.js').Door} door

@@ -1,3 +1,4 @@
 // Logins and TLS for the ports of a cluster (docs/LOGINS.md).
+export { builtin } from './builtin.js'
 export { SECURITY_OPTIONS, checkSecurity } from './options.js'
 export { Security } from './security.js'

@@ -10,7 +10,11 @@ const PASSWORD_BYTES_MAX = 1024
 
 /**
  * Can be sent to another thread.
- * @typedef {{ users?: [name: string, password: string][], tls?: { cert: string, key: string } }} SecurityOptions
+ * @typedef {{ users?: [name: string, password: string][], tls?: Tls }} SecurityOptions
+ */
+/**
+ * In PEM. With `ca`, each client needs a certificate that one of those has signed.
+ * @typedef {{ cert: string, key: string, ca?: string, ciphers?: string }} Tls
  */
 
 /** The tag, because a test runner's objects have other prototypes. @param {unknown} value */
@@ -35,11 +39,14 @@ export const SECURITY_OPTIONS = {
 
 /**
  * Throws TabmqOptionError for `users` or `tls`.
- * @param {{ users?: Record<string, string>, tls?: { cert: Pem, key: Pem } }} given as SECURITY_OPTIONS has passed them
+ * @param {{ users?: Record<string, string>, tls?: { cert: Pem, key: Pem, ca?: string } }} given as SECURITY_OPTIONS has passed them
  * @returns {SecurityOptions}
  */
 export function checkSecurity({ users, tls }) {
-  return { users: users && checkUsers(Object.entries(users)), tls: tls && checkPair(textOf(tls.cert), textOf(tls.key)) }
+  return {
+    users: users && checkUsers(Object.entries(users)),
+    tls: tls && { ...tls, ...checkPair(textOf(tls.cert), textOf(tls.key)) },
+  }
 }
 
 /** @param {[string, string][]} users */

@@ -4,6 +4,8 @@ import { builtin } from './builtin.js'
 
 /** The time in which a client must finish the handshake of TLS, in ms. */
 const HANDSHAKE_MS = 10000
+/** What `openssl x509 -addtrust clientAuth` appends to a certificate. */
+const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex')
 
 /** @typedef {import('./options.js').SecurityOptions['tls']} Pair */
 
@@ -25,7 +27,22 @@ export const httpServer = (pair, options, serve) =>
     : builtin('http').createServer(options, serve)
 
 /** @template {object} T @param {NonNullable<Pair>} pair @param {T} options */
-const withTls = (pair, options) => ({ ...options, ...pair, handshakeTimeout: HANDSHAKE_MS })
+const withTls = ({ ca, ...pair }, options) => ({
+  ...options,
+  ...pair,
+  ...(ca !== undefined && { ca: trustAnchors(ca), requestCert: true, rejectUnauthorized: true }),
+  handshakeTimeout: HANDSHAKE_MS,
+})
+
+/**
+ * Java trusts every CA of a truststore, but OpenSSL only self-signed ones and those that are marked as trusted.
+ * @param {string} pem
+ */
+const trustAnchors = (pem) =>
+  [...pem.matchAll(/-----BEGIN CERTIFICATE-----([^-]*)/g)].map(([, body]) => {
+    const marked = Buffer.concat([Buffer.from(body, 'base64'), TRUSTED_FOR_CLIENTS]).toString('base64')
+    return `-----BEGIN TRUSTED CERTIFICATE-----\n${marked.replace(/.{1,64}/g, '$&\n')}-----END TRUSTED CERTIFICATE-----\n`
+  })
 
 /**
  * Makes `close` end the connections that are still in their handshake, which the server's user does not know.

@@ -1,50 +1,57 @@
-// The certificate and key of a service, if it has them in PEM.
+// A service's certificates and keys, from PEM, JKS or PKCS #12.
 import { X509Certificate, createPrivateKey } from 'node:crypto'
+import { createRequire } from 'node:module'
+import { runInNewContext } from 'node:vm'
 
-/** @typedef {{ cert: string, key: string }} Tls */
+/** @typedef {import('../../security/options.js').Tls} Tls */
 
-const BITNAMI_FOLDERS = ['/opt/bitnami/kafka/config/certs', '/bitnami/kafka/config/certs']
-const INSTEAD = 'Pass a certificate and its key in PEM with --tls-cert and --tls-key'
+/** A damaged store can ask for billions of iterations. */
+const DECRYPT_MS_MAX = 30_000
 
-/** @param {import('./kafka.js').Broker} broker @returns {{ tls?: Tls, problem?: string }} */
-export function kafkaCertificate({ config, env, read }) {
-  /** A listener's own config wins. @param {string} name */
-  const setting = (name) => Object.entries(config).find(([key]) => key.endsWith(`.${name}`))?.[1] ?? config[name]
-  const filename = setting('ssl.keystore.filename')
-  const location = setting('ssl.keystore.location') ?? (filename && `/etc/kafka/secrets/${filename}`)
-  const texts = [
-    setting('ssl.keystore.certificate.chain'),
-    setting('ssl.keystore.key'),
-    location && read(location),
-    ...BITNAMI_FOLDERS.flatMap((folder) => [
-      read(`${folder}/kafka.keystore.pem`),
-      read(`${folder}/kafka.keystore.key`),
-    ]),
-  ]
-  const tls = pairIn(texts.join('\n'), setting('ssl.key.password') ?? env.get('KAFKA_CERTIFICATE_PASSWORD'))
-  if (tls) return { tls }
-  if (texts.join().includes('-----BEGIN'))
-    return { problem: `has no matching certificate and key in its PEM. ${INSTEAD}` }
-  if (location && read(location) === undefined && !/\.(jks|p12|pfx)$/i.test(location))
-    return { problem: `has the keystore ${location}, which is missing. ${INSTEAD}` }
-  return { problem: `has no keystore in PEM, and tabmq reads neither JKS nor PKCS #12. ${INSTEAD}` }
+/** Listeners and brokers mostly share a store, and decrypting it is slow. @type {Map<string, string>} */
+const decrypted = new Map()
+
+/**
+ * The contents of a store in PEM. Throws if it is damaged, or a password is wrong.
+ * @param {Buffer} bytes @param {string} [password] @param {string | false} [keyPassword] false for a truststore
+ */
+export function pemOfStore(bytes, password = '', keyPassword = password) {
+  if (bytes.includes('-----BEGIN ')) return bytes.toString()
+  /** @type {typeof import('./keystores.cjs')} */
+  const { toPem } = createRequire(import.meta.url)('./keystores.cjs')
+  const id = JSON.stringify([bytes.toString('base64'), password, keyPassword])
+  const read = () => toPem(bytes, password, keyPassword)
+  const pem = decrypted.get(id) ?? String(runInNewContext('read()', { read }, { timeout: DECRYPT_MS_MAX }))
+  decrypted.set(id, pem)
+  return pem
 }
 
-/** Undefined unless the text has a certificate and its key. @param {string} text @param {string} [passphrase] @returns {Tls | undefined} */
-export function pairIn(text, passphrase = '') {
-  // In a property, the lines of PEM are joined with spaces.
-  const blocks = [...text.matchAll(/-----BEGIN ([A-Z ]{1,40})-----([\s\w+/=\\]*)-----END/g)].map(([, label, body]) => {
+/** In a property, the lines of PEM are joined with spaces. @param {string} text @param {string} kind the end of the label */
+const blocksIn = (text, kind) =>
+  [...text.matchAll(/-----BEGIN ([A-Z ]{1,40})-----([\s\w+/=\\]*)-----END/g)].flatMap(([, label, body]) => {
     const lines = body.replace(/\\n|[\s\\]/g, '').replace(/.{1,64}/g, '$&\n')
-    return { label, pem: `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n` }
+    return label.endsWith(kind) ? `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n` : []
   })
-  const cert = blocks.flatMap(({ label, pem }) => (label === 'CERTIFICATE' ? pem : [])).join('')
+
+/** Throws if one is damaged. @param {string} text */
+export const certificatesIn = (text) => blocksIn(text, 'CERTIFICATE').map((pem) => new X509Certificate(pem))
+
+/**
+ * The first key of the text with its chain of certificates, if it has both.
+ * @param {string} text @param {string} [passphrase] @returns {Tls | undefined}
+ */
+export function pairIn(text, passphrase = '') {
   try {
-    const key = createPrivateKey({
-      key: blocks.find(({ label }) => label.endsWith('PRIVATE KEY'))?.pem ?? '',
-      passphrase,
-    })
-    if (!new X509Certificate(cert).checkPrivateKey(key)) return undefined
-    return { cert, key: String(key.export({ type: 'pkcs8', format: 'pem' })) }
+    const key = createPrivateKey({ key: blocksIn(text, 'PRIVATE KEY')[0], passphrase })
+    const all = certificatesIn(text)
+    /** @type {X509Certificate[]} */ const chain = []
+    let next = all.find((one) => one.checkPrivateKey(key))
+    while (next && !chain.includes(next)) {
+      chain.push(next)
+      next = all.find((one) => chain.at(-1)?.checkIssued(one))
+    }
+    if (chain.length === 0) return undefined
+    return { cert: chain.join(''), key: String(key.export({ type: 'pkcs8', format: 'pem' })) }
   } catch {
     return undefined
   }

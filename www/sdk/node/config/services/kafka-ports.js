@@ -1,11 +1,14 @@
 // What `listen` needs to know of a broker's listeners and published ports. It decides where they open.
 import { PORT_MAX } from '../../../base/index.js'
-import { listenersIn } from '../../ports/kafka/index.js'
+import { listenersIn, listenersOfFile, needsLogin } from '../../ports/kafka/index.js'
+import { isLoopback } from '../../ports/hosts.js'
+import { flagValues } from '../compose/shell.js'
 import { byName } from './kafka-configs.js'
 
 /** @typedef {import('../config-file.js').Config} Config @typedef {import('./kafka.js').Warn} Warn */
 
 const KAFKA_PORT = 9092
+const REGISTRY_PORT = '8081'
 
 /**
  * The configs by Kafka's names, without the advertised listeners that can't be read, as after an unset variable.
@@ -33,11 +36,17 @@ export function usableConfig(configs, warn) {
 /**
  * A listener has one port on this machine, so each further one that is published for it becomes a listener of its own.
  * @param {import('./kafka.js').Broker} broker
+ * @param {Map<string, import('../../ports/kafka/listener-access.js').Demands>} asked by listener
  */
-export function listeningOf({ config, published }) {
-  const configured = listenersIn(config)
-  const listeners =
-    configured.length > 0 ? configured : listenersIn({ listeners: `PLAINTEXT://:${Number(config.port) || KAFKA_PORT}` })
+export function listeningOf({ config, published, service, commands }, asked) {
+  const listeners = listenersOfFile(config)
+  const demands = new Map(asked)
+  /** @param {string} name @param {(typeof listeners)[0]} listener @param {number} inside @param {number} [outside] */
+  function offer(name, listener, inside, outside) {
+    const all = service?.hostAddresses(inside).filter((_, at) => published?.get(inside)?.[at] === outside)
+    const own = asked.get(listener.name)
+    if (own && published) demands.set(name, { ...own, addresses: isLoopback(listener.host ?? '') ? [] : all })
+  }
   const byPort = new Map(listeners.map((listener) => [listener.port ?? listener.advertised?.port, listener]))
   /** @type {Map<number, number>} */ const ports = new Map()
   /** @type {number[]} */ const otherPorts = []
@@ -53,8 +62,20 @@ export function listeningOf({ config, published }) {
         const unused = PORT_MAX - copies.length
         copies.push({ name: `${listener.name}_${copies.length + 2}`, protocol: listener.protocol, port: unused })
         ports.set(unused, port)
+        offer(copies[copies.length - 1].name, listener, inside, port)
       }
   }
+  for (const listener of listeners) {
+    const own = listener.port ?? listener.advertised?.port ?? 0
+    // A file may name only the published port of its one listener.
+    const inside = listeners.length === 1 && listener.port === undefined && !ports.has(own) ? KAFKA_PORT : own
+    offer(listener.name, listener, inside, ports.get(inside))
+  }
+  const reachable = [...demands.values()].filter(({ addresses }) => addresses?.length)
+  if (reachable.length > 0 && reachable.every(needsLogin))
+    for (const { unmet } of [...demands.values()].filter((one) => !needsLogin(one)))
+      unmet.push({ need: 'login', cause: 'the file publishes only listeners with a login', flag: '--user' })
+  const registry = flagValues(commands.flat().join(' ').split(/\s+/), '--schema-registry-addr').join()
   const all = [...listeners, ...copies]
   const withCopies = copies.length > 0 && {
     listeners: all.flatMap(({ name, port }) => (port === undefined ? [] : `${name}://:${port}`)).join(),
@@ -65,5 +86,9 @@ export function listeningOf({ config, published }) {
     protocols: listeners.map(({ protocol }) => protocol),
     published: published && ports,
     otherPorts,
+    registryPorts: (registry.match(/(?<=:)\d+/g) ?? [REGISTRY_PORT]).flatMap(
+      (port) => published?.get(Number(port)) ?? [],
+    ),
+    demands,
   }
 }

@@ -1,38 +1,75 @@
 // The users with whom a Kafka service lets clients log in.
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 
-/** @typedef {[name: string, password: string]} User */
+/** Without a mechanism, the password is for all. @typedef {[name: string, password: string, mechanism?: string]} User */
+/** @typedef {import('./kafka.js').Broker} Broker with the `config` of one listener */
 
+const SCRAM = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
 const BITNAMI_JAAS = ['/opt/bitnami/kafka/config/kafka_jaas.conf', '/bitnami/kafka/config/kafka_jaas.conf']
 
 /** @param {Map<string, string>} env */
 const jaasPathIn = (env) =>
   /-Djava\.security\.auth\.login\.config==?["']?([^\s"']+)/.exec([...env.values()].join(' '))?.[1]
 
-/** The JAAS file that a broker names, if it is neither mounted nor written by a command. @param {import('./kafka.js').Broker} broker */
-export function missingJaas({ env, read, commands }) {
-  const path = jaasPathIn(env)
-  return path && read(path) === undefined && !commands.flat().join().includes('KafkaServer') ? path : undefined
+/** The enabled mechanisms that tabmq can check. Throws if there is none. @param {Broker} broker */
+export function mechanismsOf({ config }) {
+  const enabled = config['sasl.enabled.mechanisms']?.toUpperCase().match(/[\w-]+/g) ?? ['PLAIN', ...SCRAM]
+  const known = enabled.filter((name) => name === 'PLAIN' || SCRAM.includes(name))
+  if (known.length === 0) throw new Error(`tabmq does not support its SASL mechanism ${enabled.join(' or ')}`)
+  const usable = known.filter((name) => {
+    const handler = config[`${name.toLowerCase().replaceAll('-', '.')}.sasl.server.callback.handler.class`]
+    return !handler || handler.startsWith('org.apache.kafka.')
+  })
+  if (usable.length === 0) throw new Error('a Java class checks its logins (sasl.server.callback.handler.class)')
+  return { usable, others: enabled.filter((name) => !usable.includes(name)) }
 }
 
-/** A later user replaces an earlier one of the same name. @param {import('./kafka.js').Broker} broker @returns {User[]} */
-export function usersOfBroker({ config, env, read, images, commands }) {
+/**
+ * Each password with its mechanism. A later one replaces an earlier one. Throws if the users are in a missing file.
+ * @param {Broker} broker @param {string} listener @param {User[]} added by commands @returns {User[]}
+ */
+export function usersOfListener(broker, listener, added) {
+  const { usable } = mechanismsOf(broker)
+  const [name, password, mechanism = SCRAM[0]] = broker.env.get('RP_BOOTSTRAP_USER')?.split(':') ?? []
+  const stored = [...complete([[name, password, mechanism]]), ...added]
+  const configured = usersOfBroker(broker, listener)
+  const path = jaasPathIn(broker.env)
+  if (configured.length + stored.length === 0 && path && broker.read(path) === undefined)
+    throw new Error(`its JAAS file ${path} is missing`)
+  const hasStored = new Set(stored.map(([name]) => name))
+  // Kafka's API can't revoke a PLAIN password, so a SCRAM user must not get one.
+  const passwords = configured.flatMap(([name, password, only]) =>
+    (usable.includes('PLAIN') && !only ? ['PLAIN', ...SCRAM] : usable.filter((one) => one !== 'PLAIN'))
+      .filter((one) => one === 'PLAIN' || !hasStored.has(name))
+      .map((one) => [name, password, one]),
+  )
+  // Redpanda checks PLAIN against the SCRAM users.
+  const isShared = usable.includes('PLAIN') && broker.images.some((image) => image.includes('redpanda'))
+  return complete([...passwords, ...stored, ...(isShared ? stored.map((user) => user.with(2, 'PLAIN')) : [])])
+}
+
+/** @param {Broker} broker @param {string} listener @returns {User[]} */
+function usersOfBroker({ config, env, read, images, commands, service }, listener) {
   const path = jaasPathIn(env)
-  const files = (path ? [path] : BITNAMI_JAAS).map((one) => read(one) ?? '')
+  const files = (path && path !== BITNAMI_JAAS[0] ? [path] : BITNAMI_JAAS).map((one) => read(one) ?? '')
   // Some commands write the file.
-  const texts = [...files, ...commands.flat().map((word) => word.replaceAll('\\n', '\n'))]
+  const written = [...commands.flat().map((word) => word.replaceAll('\\n', '\n')), ...(service?.hereDocuments ?? [])]
+  const sections = [...files, ...written].flatMap((text) => serverSections(text, listener))
   const inline = Object.entries(config).flatMap(([name, value]) => (/sasl\.jaas\.config$/.test(name) ? value : []))
-  const inJaas = [...texts.flatMap(serverSections), ...inline].flatMap(usersInJaas)
+  const modules = [...sections, ...inline].flatMap((text) => text.split(/(?<=\.)(?=\w+LoginModule\s)/))
+  const inJaas = modules.flatMap((text) => {
+    const [, kind = 'Plain'] = /^(\w+)LoginModule/.exec(text) ?? []
+    if (kind === 'Scram') return usersInJaas(text).map((user) => [...user, 'SCRAM'])
+    return kind === 'Plain' ? usersInJaas(text) : []
+  })
 
   const listOf = (/** @type {string} */ name) =>
     (env.get(name) ?? env.get(`${name}S`))?.split(/[,;]/).map((one) => one.trim())
-  const hasDefault = inJaas.length === 0 && images.some((image) => image.includes('bitnami'))
+  const hasDefault = !path && modules.length === 0 && images.some((image) => image.includes('bitnami'))
   const passwords = listOf('KAFKA_CLIENT_PASSWORD') ?? ['bitnami']
   const names = listOf('KAFKA_CLIENT_USER') ?? (hasDefault ? ['user'] : [])
-  const [, bootstrapUser, bootstrapPassword] = /^([^:]+):([^:]+)/.exec(env.get('RP_BOOTSTRAP_USER') ?? '') ?? []
   return complete([
     [env.get('KAFKA_INTER_BROKER_USER'), env.get('KAFKA_INTER_BROKER_PASSWORD')],
-    [bootstrapUser, bootstrapPassword],
     ...names.map((name, at) => [name, passwords[at]]),
     ...inJaas,
   ])
@@ -41,41 +78,51 @@ export function usersOfBroker({ config, env, read, images, commands }) {
 /** The SCRAM users that `kafka-configs`, `kafka-storage` and `rpk` add. @param {string[][]} commands @returns {User[]} */
 export function usersOfCommands(commands) {
   const field = (/** @type {string} */ text, /** @type {string} */ name) =>
-    new RegExp(`[[,]\\s*${name}="?([^\\],"]*)`).exec(text)?.[1]
+    new RegExp(`(?:^|,)\\s*${name}="?([^,"]*)`).exec(text)?.[1]
   return complete(
     commands.flatMap((words) => {
       const [entity] = flagValues(words, '--entity-name', '--user')
+      const credentials = flagValues(words, '--add-scram', '-S', '--add-config').join()
       const created = words.findIndex((word, at) => word === 'user' && words[at + 1] === 'create')
+      const [password] = [...flagValues(words, '--new-password', '-p'), ...flagValues(words, '--password')]
+      const [mechanism = SCRAM[0]] = flagValues(words, '--mechanism')
       return [
-        ...flagValues(words, '--add-scram', '-S').map((text) => [field(text, 'name'), field(text, 'password')]),
-        ...flagValues(words, '--add-config').map((text) => [entity, field(text, 'password')]),
-        created < 0 ? [] : [words[created + 2], flagValues(words, '-p', '--password')[0]],
+        ...[...credentials.matchAll(/(SCRAM-SHA-\d+)=\[([^\]]*)/g)].map(([, mechanism, text]) => [
+          field(text, 'name') ?? entity,
+          field(text, 'password'),
+          mechanism,
+        ]),
+        created < 0 ? [] : [words[created + 2], password, mechanism.toUpperCase()],
       ]
     }),
   )
 }
 
-/** @param {(string | undefined)[][]} users @returns {User[]} */
+/** `${file:…}` is a config provider's placeholder. @param {(string | undefined)[][]} users @returns {User[]} */
 const complete = (users) =>
-  users.flatMap(([name, password]) =>
-    name && password && !(name + password).includes(UNKNOWN) ? [[name, password]] : [],
+  users.flatMap(([name, password, mechanism]) =>
+    name && password && !(name + password).includes(UNKNOWN) && !/\$\{[\w.]+[:}]/.test(password)
+      ? [[name, password, mechanism]]
+      : [],
   )
 
 /** A quote that does not end takes the rest, so that the text is searched only once. */
 const QUOTED = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"?|'[^']*'`
 
-/** The bodies of the sections `KafkaServer` and `LISTENER.KafkaServer`, without comments. @param {string} text */
-function serverSections(text) {
+/**
+ * The body of the section `LISTENER.KafkaServer`, or else of `KafkaServer`, without comments.
+ * @param {string} text @param {string} listener
+ */
+function serverSections(text, listener) {
   if (!text.includes('KafkaServer')) return []
-  /** @type {string[]} */ const sections = []
-  let isInside = false
-  const token = new RegExp(String.raw`${QUOTED}|//[^\n]*|/\*.*?(?:\*/|$)|KafkaServer\s*\{|\w+|.`, 'gs')
-  for (const [part] of text.matchAll(token)) {
-    if (/^KafkaServer\s*\{$/.test(part)) isInside = sections.push('') > 0
-    else if (part === '}') isInside = false
-    else if (isInside && !/^\/[/*]/.test(part)) sections[sections.length - 1] += part
+  /** @type {Map<string, string>} */ const sections = new Map()
+  let name = ''
+  const token = new RegExp(String.raw`${QUOTED}|//[^\n]*|/\*.*?(?:\*/|$)|([\w.-]+)\s*\{|[\w.-]+|.`, 'gs')
+  for (const [part, opened] of text.matchAll(token)) {
+    if (opened || part === '}') name = opened ?? ''
+    else if (!/^\/[/*]/.test(part)) sections.set(name, (sections.get(name) ?? '') + part)
   }
-  return sections
+  return sections.get(`${listener.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? []
 }
 
 /** `user_NAME="PASSWORD"`, and the user with whom brokers log in to each other. @param {string} text */

@@ -1,9 +1,6 @@
 // The Kafka brokers of the files, as one cluster.
-import { listenersIn } from '../../ports/kafka/index.js'
-import { checkSecurity } from '../../security/index.js'
+import { listenersOfFile } from '../../ports/kafka/index.js'
 import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
-import { kafkaCertificate } from './certificates.js'
-import { missingJaas, usersOfBroker, usersOfCommands } from './kafka-users.js'
 
 /** @typedef {import('../config-file.js').Config} Config */
 /**
@@ -16,6 +13,9 @@ import { missingJaas, usersOfBroker, usersOfCommands } from './kafka-users.js'
  * @property {string[]} images
  * @property {string[][]} commands
  * @property {(path: string) => string | undefined} read a file that it would see
+ * @property {(path: string) => Buffer | undefined} bytes as `read`
+ * @property {import('../compose/service.js').Service} [service]
+ * @property {string[]} [doubts] why it may ask for more than its configs show
  * @property {Map<number, number[]>} [published]
  */
 /** @typedef {(sentence: string) => void} Warn */
@@ -91,46 +91,4 @@ export function sharedConfigs(brokers, { count, countIs, overridden, refusalOf }
 }
 
 /** @param {Broker} broker */
-const protocolsOf = ({ config }) => listenersIn(config).map(({ protocol }) => protocol)
-
-/**
- * The users and the certificate for the listeners that need them.
- * @param {Broker[]} brokers @param {string[][]} commands of all services
- * @param {{ hasUsers: boolean, hasTls: boolean }} flags @param {Warn} warn
- */
-export function securityIn(brokers, commands, { hasUsers, hasTls }, warn) {
-  const withLogin = hasUsers ? [] : brokers.filter((one) => protocolsOf(one).some((it) => it.startsWith('SASL')))
-  const users = [...(withLogin.length > 0 ? usersOfCommands(commands) : []), ...withLogin.flatMap(usersOfBroker)]
-  for (const broker of withLogin.filter(missingJaas))
-    warn(
-      `the JAAS file ${missingJaas(broker)} of ${broker.name ?? 'the broker'} is not mounted from a file that exists`,
-    )
-  const named = users.filter(([name, password]) => {
-    try {
-      return checkSecurity({ users: { [name]: password } })
-    } catch (error) {
-      warn(`ignored the user ${name.slice(0, 40)}: ${error.message.replace(/^users: /, '')}`)
-      return false
-    }
-  })
-  const mechanisms = withLogin.flatMap(({ config }) =>
-    Object.entries(config).flatMap(([name, value]) => (name.endsWith('sasl.enabled.mechanisms') ? value : [])),
-  )
-  for (const mechanism of new Set(
-    mechanisms
-      .join()
-      .toUpperCase()
-      .match(/GSSAPI|OAUTHBEARER/g),
-  ))
-    warn(`the SASL mechanism ${mechanism} is not supported. Clients log in with PLAIN or SCRAM`)
-
-  const secure = hasTls ? undefined : brokers.find((one) => protocolsOf(one).some((it) => it.endsWith('SSL')))
-  const { tls, problem } = secure ? kafkaCertificate(secure) : {}
-  if (problem) warn(`${secure?.name ?? 'the broker'} ${problem}`)
-  if (
-    secure &&
-    Object.entries(secure.config).some(([name, value]) => /(ssl|tls)\.client\.auth$/.test(name) && value !== 'none')
-  )
-    warn('client certificates are not checked')
-  return { users: named.length > 0 ? Object.fromEntries(named) : undefined, tls }
-}
+const protocolsOf = ({ config }) => listenersOfFile(config).map(({ protocol }) => protocol)

@@ -1,5 +1,14 @@
-// Redpanda's flags, as the configs of Kafka that mean the same.
+// Redpanda's flags and files, as the configs of Kafka that mean the same.
+import { protocolWith } from '../../ports/kafka/index.js'
 import { flagValues } from '../compose/shell.js'
+import { listOf, mappingOf, parseYaml, scalarOf } from '../compose/yaml.js'
+import { isFolder } from '../text-files.js'
+
+/** @typedef {import('../compose/service.js').Service} Service */
+
+const FOLDER = '/etc/redpanda'
+/** In a flag, a variable, a file or a command of rpk. Any value counts that is not clearly off. */
+const ASKS_FOR_SASL = /(enable_sasl|kafka_enable_authorization)["'=:\s]+(?!["'=:\s]|false|null)/i
 
 /** @type {Record<string, string>} */
 const PROPERTIES = {
@@ -16,8 +25,29 @@ export const startsRedpanda = ({ images, commands }) =>
   images.some((image) => /(^|\/)redpanda(-nightly|-unstable)?$/.test(image)) &&
   (commands.length === 0 || /(^|\s)start(\s|$)/.test(commands.flat().join(' ')))
 
-/** @param {import('../compose/service.js').Service} service @returns {import('../config-file.js').Config[]} */
-export function redpandaConfigs({ commands }) {
+/** @param {Service} service */
+export const redpandaConfigs = (service) => readRedpanda(service, []).configs
+
+/**
+ * @param {Service} service @param {Service[]} senders whose commands may turn SASL on
+ * @returns {{ configs: import('../config-file.js').Config[], doubts: string[] }}
+ */
+export function readRedpanda(service, senders) {
+  const { commands, files, env } = service
+  /** @type {string[]} */ const doubts = []
+  /** @param {string} path */
+  function yamlAt(path) {
+    try {
+      if (files.targets.includes(path) && !files.has(path)) doubts.push(`its mounted ${path} is missing`)
+      return mappingOf(parseYaml(files.read(path) ?? '', () => {})[0])
+    } catch {
+      doubts.push(`its mounted ${path} can't be read`)
+      return {}
+    }
+  }
+  const { source } = files.locate(FOLDER)
+  if (source && !isFolder(source)) doubts.push(`its mounted ${FOLDER} is missing`)
+
   // Its files put a flag and its value into one item, which the image splits.
   const words = commands.flat().flatMap((word) => word.split(/\s+/))
   const settings = new Map(
@@ -26,24 +56,80 @@ export function redpandaConfigs({ commands }) {
       return [name, value]
     }),
   )
-  const listenersOf = (/** @type {string} */ flag) =>
-    flagValues(words, flag)
-      .flatMap((list) => list.split(','))
+  // A start script may copy a file to its place.
+  const pathOf = (/** @type {RegExp} */ name, /** @type {string} */ usual) =>
+    [...files.targets, ...words.filter((word) => files.has(word))].find(
+      (path) => !files.has(usual) && name.test(path),
+    ) ?? usual
+  const node = mappingOf(
+    yamlAt(
+      flagValues(words, '--config').find((path) => /\.ya?ml$/.test(path)) ??
+        pathOf(/redpanda[^/]*\.ya?ml$/, `${FOLDER}/redpanda.yaml`),
+    ).redpanda,
+  )
+  const properties = {
+    ...node,
+    ...yamlAt(pathOf(/bootstrap\.ya?ml$/, `${FOLDER}/.bootstrap.yaml`)),
+    ...Object.fromEntries(settings),
+  }
+  const script = [service, ...senders]
+    .flatMap((one) => [...one.commands, ...one.inCases, one.hereDocuments])
+    .concat([...env])
+    .flat()
+    .join(' ')
+  if (/(?<!\.)kafka_api_tls|redpanda\.kafka_api_tls|mtls_identity|cluster config import/i.test(script))
+    doubts.push("tabmq can't read the security settings in Redpanda's commands")
+  const hasSasl =
+    ASKS_FOR_SASL.test(`${script} ${JSON.stringify(properties)}`) || /(authentication_method\W+|\|)sasl/i.test(script)
+
+  const entriesOf = (/** @type {string} */ key) => listOf(node[key]).map(mappingOf)
+  const nameOf = (/** @type {Record<string, unknown>} */ { name }) => scalarOf(name) || 'PLAINTEXT'
+  /** @param {string} flag @param {string} key */
+  function listenersOf(flag, key) {
+    const items = flagValues(words, flag)
+      .flatMap((list) => list.replace(/\|\w+/g, '').split(','))
       .filter(Boolean)
+    return (items.length > 0 ? items : entriesOf(key).map((one) => `${nameOf(one)}://${one.address}:${one.port}`))
       .map((item) => (item.includes('://') ? item : `PLAINTEXT://${item}`))
       .map((item) => (/:\d+$/.test(item) ? item : `${item}:9092`))
-  const [bound, advertised] = [listenersOf('--kafka-addr'), listenersOf('--advertise-kafka-addr')]
-  const hasLogin = ['enable_sasl', 'kafka_enable_authorization'].some((name) => settings.get(name) === 'true')
+  }
+  const bound = listenersOf('--kafka-addr', 'kafka_api')
+  const advertised = listenersOf('--advertise-kafka-addr', 'advertised_kafka_api')
   const names = new Set([...bound, ...advertised].map((item) => item.split(':')[0]))
-  const protocols = [...(names.size > 0 ? names : ['PLAINTEXT'])].map(
-    (name) => `${name}:${hasLogin ? 'SASL_' : ''}PLAINTEXT`,
-  )
+  /** @type {Record<string, string | undefined>} */ const security = {}
+  const protocols = [...(names.size > 0 ? names : ['PLAINTEXT'])].map((name) => {
+    // An entry whose name no listener has may be meant for any.
+    const own = (/** @type {string} */ key) =>
+      entriesOf(key).filter((one) => nameOf(one) === name || !names.has(nameOf(one)))
+    const methods = own('kafka_api').map((one) => one.authentication_method ?? 'none')
+    const tls = own('kafka_api_tls').find(({ enabled }) => isOn(enabled))
+    const isByCertificate = tls && methods.includes('mtls_identity')
+    const login = !isByCertificate && (hasSasl || methods.some((method) => method !== 'none'))
+    if (login)
+      security['sasl.enabled.mechanisms'] = String(properties.sasl_mechanisms ?? 'SCRAM').replace(
+        'SCRAM',
+        'SCRAM-SHA-256,SCRAM-SHA-512',
+      )
+    const ssl = tls && {
+      'keystore.location': tls.key_file,
+      'keystore.key': files.read(scalarOf(tls.key_file)),
+      'keystore.certificate.chain': files.read(scalarOf(tls.cert_file)),
+      'truststore.location': tls.truststore_file,
+      'client.auth': (isByCertificate || isOn(tls.require_client_auth)) && 'required',
+    }
+    for (const [key, value] of Object.entries(ssl ?? {})) security[`listener.name.${name}.ssl.${key}`] = scalarOf(value)
+    return `${name}:${protocolWith(login, tls)}`
+  })
   const configs = {
     'node.id': flagValues(words, '--node-id')[0],
     listeners: bound.join(),
     'advertised.listeners': advertised.join(),
     'listener.security.protocol.map': protocols.join(),
-    ...Object.fromEntries(Object.entries(PROPERTIES).map(([own, name]) => [name, settings.get(own)])),
+    ...security,
+    ...Object.fromEntries(Object.entries(PROPERTIES).map(([own, name]) => [name, scalarOf(properties[own])])),
   }
-  return Object.entries(configs).filter(([, value]) => value)
+  return { configs: Object.entries(configs).filter(([, value]) => value), doubts }
 }
+
+/** @param {unknown} value of YAML */
+const isOn = (value) => !/^(false|no|off|)$/i.test(scalarOf(value))

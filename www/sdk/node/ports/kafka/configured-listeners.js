@@ -2,9 +2,11 @@
 import { PORT_MAX, addressOf, consecutivePorts } from '../../../base/index.js'
 import { isLoopback } from '../hosts.js'
 import { advertising } from './advertised.js'
+import { CertificateNames } from './certificate-names.js'
 import { advertisedBy, localPort } from './configured-address.js'
 import { firstOf } from './first-listener.js'
-import { itemsOf, listenersIn } from './listener-configs.js'
+import { demandsOfConfigs, listenerAccess, needsLogin } from './listener-access.js'
+import { KAFKA_PORT, itemsOf, listenersIn, listenersOfFile } from './listener-configs.js'
 import { LISTENERS_MAX } from './listener-option.js'
 import { hasLogin, hasTls, protocolWith } from './protocols.js'
 
@@ -16,13 +18,14 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
  * @property {Service[]} [services] the brokers of `--config-file`, in the order of their ids
  * @property {boolean} [usersAreFromFiles] they are then only for the listeners that have SASL
  * @property {boolean} [tlsIsFromFiles] it is then only for the listeners that have SSL
- * @typedef {{ config: Record<string, unknown>, published?: Map<number, number> }} Service
- * @typedef {import('./configured-address.js').Configured & { isBetweenBrokers: boolean }} Configured
+ * @property {boolean} [insecure] of `--insecure-ports`
+ * @property {(row: ReturnType<typeof import('./listeners.js').rowOf>) => void} [report] is called for each listener
+ * @typedef {import('./listener-access.js').Demands} Demands
+ * @typedef {{ config: Record<string, unknown>, published?: Map<number, number>, demands?: Map<string, Demands> }} Service
+ * @typedef {import('./configured-address.js').Configured & { isBetweenBrokers: boolean, demands: Demands }} Configured
  * @typedef {import('./listeners.js').Listener} Listener
  * @typedef {import('./listeners.js').Setting & { port?: number, advertise?: string | string[], command?: Command }} Options
  */
-
-const KAFKA_PORT = 9092
 
 /**
  * The options `port` and `advertise` apply to the first listener. The others never fail for a port that is in use.
@@ -37,7 +40,7 @@ export function configuredListeners(config, options) {
   const services = command?.services?.length ? command.services.slice(0, lastId) : undefined
   // A program that sets `advertise` has chosen its one address.
   const brokers = (services ?? [{ config: givenAdvertisedOf && !command ? {} : config }]).map((service) =>
-    listenersOf(service, services !== undefined, givenAdvertisedOf !== undefined),
+    listenersOf(service, services !== undefined, options),
   )
   const { chosen, candidates } = firstOf(brokers[0], options)
   if (!chosen) {
@@ -57,34 +60,33 @@ export function configuredListeners(config, options) {
 
   /** @param {Configured} configured of broker 1 @param {(listener: Configured) => number} portFor @returns {Listener} */
   function listenerOf(configured, portFor) {
-    const { name, published } = configured
+    const { name } = configured
     const isFirst = configured === chosen
     // `users` and `tls` hold for all listeners, unless the configs say which ones they are for.
     const deciding = isFirst ? candidates : brokers[0]
     /** @param {typeof hasTls} has @param {boolean} [isFromFiles] */
     const gets = (has, isFromFiles) =>
       has(configured.protocol) || (!isFromFiles && !deciding.some((one) => has(one.protocol)))
-    const protocol = protocolWith(
-      users && gets(hasLogin, command?.usersAreFromFiles),
-      tls && gets(hasTls, command?.tlsIsFromFiles),
-    )
-    warnings.push(...protocolWarnings(configured, protocol))
+    const isSecured = brokers[0].some(({ demands }) => needsLogin(demands))
+    const given = {
+      getsUsers: Boolean(users) && gets(hasLogin, command?.usersAreFromFiles),
+      getsTls: Boolean(tls) && gets(hasTls, command?.tlsIsFromFiles),
+      isPrivate: isLoopback(configured.host ?? '') && (!isFirst || isSecured || configured.isFromFile),
+    }
+    const all = byName.map((own) => (own.get(name) ?? configured).demands)
+    const access = listenerAccess(name, all, given, options)
+    const { protocol, host: ownHost, certificates } = access
     const isRaised = (/** @type {typeof hasTls} */ has) =>
       has(protocol) && !has(configured.protocol) && brokers[0].some((one) => has(one.protocol))
-    if (isRaised(hasLogin) || isRaised(hasTls))
+    if (isFirst && (isRaised(hasLogin) || isRaised(hasTls)))
       warnings.push(`listener ${name} is ${protocol} here, because users and tls apply to the first listener`)
-
-    const wouldBypassLogin =
-      users && !hasLogin(protocol) && !(published && command?.usersAreFromFiles) && !isLoopback(host)
-    const isPrivate = !isFirst && (wouldBypassLogin || (!published && isLoopback(configured.host ?? '')))
-    if (isPrivate && wouldBypassLogin) warnings.push(`listener ${name} has no login, so it listens only on 127.0.0.1`)
-    const ownHost = isPrivate && !isLoopback(host) ? '127.0.0.1' : host
 
     const of = across(name)
     /** @type {Listener['advertisedOf']} */
     const advertisedOf = (id, ownPort) => {
       const listener = of(id)
-      const names = hasTls(protocol) ? options.names : undefined
+      const cert = (certificates[id - 1] ?? certificates.at(-1))?.cert
+      const names = cert ? new CertificateNames(cert) : undefined
       return listener ? advertisedBy(listener, { host: ownHost, port: ownPort, isFirst, asked: port, names }) : {}
     }
     const wantedOf = (/** @type {number} */ id) => {
@@ -94,8 +96,7 @@ export function configuredListeners(config, options) {
     const isOverridden = isFirst && givenAdvertisedOf
     return {
       name,
-      protocol,
-      host: ownHost,
+      ...access,
       portOf: isFirst && port !== undefined ? consecutivePorts(port) : withoutClashes(wantedOf),
       isMovable: !isFirst || (!command && port === undefined && localPort(configured) === undefined),
       advertisedOf: isOverridden ? givenAdvertisedOf : advertisedOf,
@@ -129,37 +130,28 @@ export function configuredListeners(config, options) {
 
 /**
  * @param {Service} service @param {boolean} isFromFile
- * @param {boolean} hasAdvertise the option then takes the place of a malformed config @returns {Configured[]}
+ * @param {Options} options whose `advertise` takes the place of a malformed config @returns {Configured[]}
  */
-function listenersOf({ config, published }, isFromFile, hasAdvertise) {
+function listenersOf({ config, published, demands }, isFromFile, options) {
+  const read = isFromFile ? listenersOfFile : listenersIn
   let listeners
   try {
-    listeners = listenersIn(config)
+    listeners = read(config)
   } catch (error) {
-    if (!hasAdvertise) throw error
-    listeners = listenersIn({ ...config, 'advertised.listeners': '' })
+    if (options.advertise === undefined) throw error
+    listeners = read({ ...config, 'advertised.listeners': '' })
   }
-  if (listeners.length === 0 && isFromFile) listeners = listenersIn(legacyListener(config))
   const isWholeSetup = Boolean(config.listeners) || itemsOf(config['advertised.listeners']).length !== 1
   const betweenBrokers = String(config['inter.broker.listener.name'] ?? '').toUpperCase()
   return listeners.map((one) => ({
     ...one,
+    demands: demands?.get(one.name) ?? demandsOfConfigs(one, config, options),
     published,
     defaultPort: KAFKA_PORT,
     isFromFile,
     isWholeSetup,
     isBetweenBrokers: one.name === betweenBrokers,
   }))
-}
-
-/** Kafka's default listener, with the configs that described it before Kafka 3. @param {Record<string, unknown>} config */
-function legacyListener(config) {
-  const portIn = (/** @type {string} */ name) =>
-    Number(config[name]) <= PORT_MAX ? parseInt(String(config[name])) : NaN
-  const port = Math.max(0, portIn('port')) || KAFKA_PORT
-  const host = itemsOf(config['advertised.host.name'])[0]?.replace(/\s/g, '')
-  const advertised = host && `PLAINTEXT://${host}:${Math.max(0, portIn('advertised.port')) || port}`
-  return { listeners: `PLAINTEXT://:${port}`, 'advertised.listeners': advertised }
 }
 
 /**
@@ -210,14 +202,4 @@ function shifted(listener, by) {
     advertised: advertised && { ...advertised, port: next(advertised.port) },
     published: published && new Map([...published].map(([inside, outside]) => [next(inside), next(outside)])),
   }
-}
-
-/** @param {Configured} configured @param {import('./protocols.js').Protocol} protocol that the listener has got */
-function protocolWarnings({ name, protocol: configured }, protocol) {
-  const missing = [
-    hasLogin(configured) && !hasLogin(protocol) && 'users (--user)',
-    hasTls(configured) && !hasTls(protocol) && 'tls (--tls-cert, --tls-key)',
-  ].filter(Boolean)
-  if (missing.length === 0) return []
-  return [`listener ${name} is ${protocol} here. For ${configured}, set ${missing.join(' and ')}`]
 }

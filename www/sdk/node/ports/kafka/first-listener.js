@@ -1,6 +1,7 @@
 // Which of the listeners in a broker's configs is the first: the one that the options of `listen` apply to.
 import { isLoopback } from '../hosts.js'
 import { isForThisMachine, localPort, publishedPort } from './configured-address.js'
+import { needsLogin } from './listener-access.js'
 import { hasLogin, hasTls } from './protocols.js'
 
 /**
@@ -19,10 +20,13 @@ const FOR_OUTSIDE = /HOST|EXTERNAL|OUTSIDE|PUBLIC/
 export function firstOf(listeners, { port, users, tls, command }) {
   const wantsLogin = Boolean(users) && !command?.usersAreFromFiles
   const wantsTls = Boolean(tls) && !command?.tlsIsFromFiles
+  const isSecured = listeners.some(({ demands }) => needsLogin(demands))
   const candidates = preferred(listeners, [
     (one) => Boolean(port) && (publishedPort(one) ?? one.advertised?.port) === port,
     (one) => Boolean(port) && one.port === port,
     (one) => localPort(one) !== undefined && one.published !== undefined,
+    // An unpublished listener must not take the place of one with a login.
+    (one) => !isSecured || publishedPort(one) !== undefined,
     (one) => one.advertised !== undefined,
     // A program may have a proxy in front of it.
     (one) => !one.isFromFile && FOR_OUTSIDE.test(one.name) && !one.isBetweenBrokers && !isForThisMachine(one),
@@ -30,6 +34,7 @@ export function firstOf(listeners, { port, users, tls, command }) {
     isForThisMachine,
   ])
   const [chosen] = preferred(candidates, [
+    (one) => !command || Boolean(command.insecure) || one.demands.unmet.length === 0,
     (one) => hasLogin(one.protocol) === wantsLogin,
     (one) => hasTls(one.protocol) === wantsTls,
     (one) => !one.isBetweenBrokers,

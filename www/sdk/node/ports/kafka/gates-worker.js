@@ -8,28 +8,31 @@ import { Security } from '../../security/index.js'
 
 /**
  * What this thread knows of a listener. configuredHosts: as in `CertificateNames.hostFor`.
- * @typedef {{ host: string, hasTls: boolean, mustLogIn: boolean, alsoIpv6: boolean, configuredHosts: string[] }} Served
+ * certificates: of each broker, where further brokers take the last. Empty without TLS.
+ * @typedef {{ host: string, certificates: import('../../security/options.js').Tls[], mustLogIn: boolean,
+ *   mayLogIn?: boolean, alsoIpv6: boolean, configuredHosts: string[] }} Served
  */
 
-/** @type {{ listeners: Served[], tls: import('../../security/options.js').SecurityOptions['tls'] }} */
-const { listeners, tls } = workerData
-const names = tls && new CertificateNames(tls.cert)
+/** @type {{ listeners: Served[] }} */
+const { listeners } = workerData
 /** By listener and broker. @type {Map<number, Gate>[]} */ const gates = listeners.map(() => new Map())
 /** By broker. @type {Map<number, MessagePort | null>} */ const acceptors = new Map()
 
 /** @param {number} listener @param {number} id */
 function newGate(listener, id) {
-  const { host, hasTls, mustLogIn, alsoIpv6, configuredHosts } = listeners[listener]
+  const { host, certificates, mustLogIn, mayLogIn, alsoIpv6, configuredHosts } = listeners[listener]
+  const tls = certificates.at(id - 1) ?? certificates.at(-1)
+  const names = tls && new CertificateNames(tls.cert)
   /** @type {ConstructorParameters<typeof Gate>[1]} */
   function connect(client, address, serverName) {
     const acceptor = acceptors.get(id)
     if (!acceptor) throw new Error(`Broker ${id} is not running`)
-    const reached = hasTls && names ? names.hostFor(address, serverName, configuredHosts) : address
+    const reached = names ? names.hostFor(address, serverName, configuredHosts) : address
     const { port1, port2: end } = new MessageChannel()
-    acceptor.postMessage({ end, host: client, reached, listener, mustLogIn }, [end])
+    acceptor.postMessage({ end, host: client, reached, listener, mustLogIn, mayLogIn }, [end])
     return port1
   }
-  return new Gate(host, connect, { security: new Security(hasTls ? { tls } : {}), alsoIpv6 })
+  return new Gate(host, connect, { security: new Security({ tls }), alsoIpv6 })
 }
 
 const calls = {

@@ -6,12 +6,9 @@ export class Gates {
   /** @type {PortsThread<import('./gates-worker.js').GateCalls>} */ #thread
   #unfollow = () => {}
 
-  /**
-   * @param {import('./gates-worker.js').Served[]} listeners
-   * @param {import('../../security/options.js').SecurityOptions['tls']} tls
-   */
-  constructor(listeners, tls) {
-    this.#thread = new PortsThread('tabmq ports', { listeners, tls })
+  /** @param {import('./gates-worker.js').Served[]} listeners */
+  constructor(listeners) {
+    this.#thread = new PortsThread('tabmq ports', { listeners })
   }
 
   /**

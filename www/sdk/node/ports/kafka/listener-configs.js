@@ -4,6 +4,8 @@ import { EVERYWHERE } from '../hosts.js'
 import { parsedAddress } from './advertised.js'
 import { protocolNamed } from './protocols.js'
 
+export const KAFKA_PORT = 9092
+
 /**
  * A listener as a broker's configs describe it.
  * @typedef {Object} ListenerConfig
@@ -19,12 +21,7 @@ import { protocolNamed } from './protocols.js'
  * @param {Record<string, unknown>} config under Kafka's names @returns {ListenerConfig[]}
  */
 export function listenersIn(config) {
-  const protocols = new Map(
-    itemsOf(config['listener.security.protocol.map']).map((item) => {
-      const [name, protocol] = item.split(':').map((part) => part.trim().toUpperCase())
-      return [name, protocol]
-    }),
-  )
+  const protocols = protocolMapOf(config)
   /** @type {Map<string, ListenerConfig>} */ const listeners = new Map()
   /** @param {string} name */
   function named(name) {
@@ -44,6 +41,39 @@ export function listenersIn(config) {
   for (const name of itemsOf(config['controller.listener.names'] ?? 'CONTROLLER')) listeners.delete(name.toUpperCase())
   return [...listeners.values()]
 }
+
+/** As `listenersIn`, with Kafka's default if there is none. @param {Record<string, unknown>} config */
+export function listenersOfFile(config) {
+  const listeners = listenersIn(config)
+  return listeners.length > 0
+    ? listeners
+    : listenersIn({ ...config, 'controller.listener.names': '', ...legacyListener(config) })
+}
+
+/** Kafka's default listener, with the configs that described it before Kafka 3. @param {Record<string, unknown>} config */
+function legacyListener(config) {
+  const portIn = (/** @type {string} */ name) =>
+    Number(config[name]) <= PORT_MAX ? parseInt(String(config[name])) : NaN
+  const port = Math.max(0, portIn('port')) || KAFKA_PORT
+  const host = itemsOf(config['advertised.host.name'])[0]?.replace(/\s/g, '')
+  const advertised = host && `PLAINTEXT://${host}:${Math.max(0, portIn('advertised.port')) || port}`
+  return { listeners: `PLAINTEXT://:${port}`, 'advertised.listeners': advertised }
+}
+
+/** @param {Record<string, unknown>} config */
+const protocolMapOf = (config) =>
+  new Map(
+    itemsOf(config['listener.security.protocol.map']).map((item) => {
+      const [name, protocol = ''] = item
+        .replace(/['"\s]/g, '')
+        .toUpperCase()
+        .split(':')
+      return [name, protocol]
+    }),
+  )
+
+/** Undefined if the configs give a listener no valid one. @param {Record<string, unknown>} config @param {string} name */
+export const protocolOf = (config, name) => protocolNamed(protocolMapOf(config).get(name.toUpperCase()) ?? name)
 
 /** @param {unknown} list as a config has it */
 export const itemsOf = (list) =>

@@ -2,19 +2,20 @@
 import { addressOf } from '../../../base/index.js'
 import { Listening } from '../../../net/index.js'
 import { EVERYWHERE, isLoopback } from '../hosts.js'
+import { CertificateNames } from './certificate-names.js'
 import { Gates } from './gates.js'
 import { hasLogin, hasTls } from './protocols.js'
 
 /**
  * `configuredOf`: the address in a broker's `advertised.listeners`, which it may not use.
  * @typedef {import('../../../net/listeners.js').Plan & { name: string, protocol: import('./protocols.js').Protocol,
- *   configuredOf?: (id: number) => { host?: string, port: number } | undefined }} Listener
+ *   configuredOf?: (id: number) => { host?: string, port: number } | undefined }
+ *   & Partial<ReturnType<typeof import('./listener-access.js').listenerAccess>>} Listener
  */
 
 /**
- * What holds for all listeners. ids: of the brokers; names: of the certificate in `tls`.
- * @typedef {import('../../security/options.js').SecurityOptions & { host: string, ids: number[],
- *   names?: import('./certificate-names.js').CertificateNames }} Setting
+ * What holds for all listeners. ids: of the brokers.
+ * @typedef {import('../../security/options.js').SecurityOptions & { host: string, ids: number[] }} Setting
  */
 
 export class Listeners {
@@ -34,12 +35,13 @@ export class Listeners {
     this.#setting = setting
     const served = listeners.map((listener) => ({
       host: listener.host,
-      hasTls: hasTls(listener.protocol),
+      certificates: certificatesOf(listener, setting),
+      mayLogIn: listener.mayLogIn,
       mustLogIn: hasLogin(listener.protocol),
       alsoIpv6: this.#mayNameLocalhost(listener),
       configuredHosts: setting.ids.flatMap((id) => listener.configuredOf?.(id)?.host?.toLowerCase() ?? []),
     }))
-    this.#gates = new Gates(served, setting.tls)
+    this.#gates = new Gates(served)
     const isTaken = (/** @type {number} */ port) => this.#all.some(({ ports }) => ports.has(port))
     this.#all = listeners.map((listener, number) => ({
       listener,
@@ -47,11 +49,11 @@ export class Listeners {
     }))
   }
 
-  /** Opens all ports. If it rejects, call `end`. */
-  async open() {
+  /** Opens all ports. If it rejects, call `end`. @param {Listener['users']} users */
+  async open(users) {
     // In their order, because a listener that can move gives way to those before it.
     for (const { ports } of this.#all) await ports.open()
-    if (this.#setting.users) this.#door.setUsers(this.#setting.users)
+    if (users) this.#door.setUsers(users)
     await this.#gates.serve(this.#door)
   }
 
@@ -65,7 +67,7 @@ export class Listeners {
     const byName = (/** @type {(one: { listener: Listener, ports: Listening }) => unknown} */ of) => ({
       value: Object.fromEntries(this.#all.map((one) => [one.listener.name, of(one)])),
     })
-    const first = Object.assign(this.#all[0].ports.addresses(), this.urls)
+    const first = Object.assign(this.#all[0]?.ports.addresses() ?? [], this.urls)
     // They are not enumerable, so the result equals a plain list of addresses.
     const more = {
       listeners: byName(({ ports }) => ports.addresses()),
@@ -79,6 +81,11 @@ export class Listeners {
     await Promise.all(this.#all.map(({ ports }) => ports.settled()))
   }
 
+  /** Empty for one that is not open. @param {Listener} listener */
+  portsOf(listener) {
+    return this.#all.flatMap((one) => (one.listener === listener ? one.ports.byBroker().map(([, port]) => port) : []))
+  }
+
   /** Where the open listeners differ from what their users may expect. */
   warnings() {
     return this.#all.flatMap(({ listener, ports }) => [
@@ -89,14 +96,32 @@ export class Listeners {
   }
 
   /** Some clients look for localhost only at ::1. @param {Listener} listener */
-  #mayNameLocalhost({ host, protocol, portOf, advertisedOf }) {
-    const { ids, names } = this.#setting
+  #mayNameLocalhost(listener) {
+    const { host, portOf, advertisedOf } = listener
+    const { ids } = this.#setting
     if (host !== '127.0.0.1' && host !== '0.0.0.0') return false
     const isLocalhost = (name = '') => name === '::1' || /(^|\.)localhost$/i.test(name)
     const isAdvertised = ids.some((id) => isLocalhost(advertisedOf(id, portOf(id)).host))
-    return isAdvertised || (hasTls(protocol) && !names?.has('127.0.0.1'))
+    return (
+      isAdvertised ||
+      certificatesOf(listener, this.#setting).some(({ cert }) => !new CertificateNames(cert).has('127.0.0.1'))
+    )
   }
 }
+
+/** @param {Listener} listener @param {Setting} setting */
+const certificatesOf = ({ certificates, protocol }, { tls }) => certificates ?? (tls && hasTls(protocol) ? [tls] : [])
+
+/** For the command's table of ports. @param {Listener} listener @param {number[]} ports */
+export const rowOf = ({ name, isOpen = true, host, protocol, certificates = [] }, ports) => ({
+  name,
+  isOpen,
+  host,
+  ports,
+  login: hasLogin(protocol),
+  tls: hasTls(protocol),
+  clientCertificate: certificates.some(({ ca }) => ca),
+})
 
 /** @typedef {[id: number, port: number][]} Ports */
 
@@ -116,19 +141,23 @@ function addressWarnings({ name, host: own, advertisedOf, configuredOf }, ports)
     const { host, port: told = port } = advertisedOf(id, port)
     const address = addressOf(host ?? own, told)
     if (told !== port || (host && !isLoopback(host)))
-      return `advertised.listeners sends clients to ${address}. If that does not lead here, set advertise (--advertise 127.0.0.1)`
+      return `advertised.listeners sends clients to ${address}. If clients can't reach tabmq at that address, set advertise (--advertise 127.0.0.1)`
     if (host || !configured.host || isLoopback(configured.host)) return []
     const instead = EVERYWHERE.includes(own) ? `port ${port} of the address that they have used` : address
-    return `listener ${name} sends clients to ${instead}, because ${addressOf(configured.host, configured.port)} may not lead here. If it does, set advertise or listeners (--advertise, --listener)`
+    return `listener ${name} tells clients to connect to ${instead} instead of ${addressOf(configured.host, configured.port)}. To keep that address, set advertise or listeners (--advertise, --listener)`
   })
   return warnings.slice(0, 1)
 }
 
 /** @param {Listener} listener @param {Ports} ports @param {Setting} setting */
-function certificateWarnings({ name, host: own, protocol, advertisedOf }, ports, { names }) {
-  if (!names || !hasTls(protocol)) return []
-  const hosts = new Set(ports.map(([id, port]) => advertisedOf(id, port).host))
-  return [...hosts].flatMap((host) => {
+function certificateWarnings(listener, ports, setting) {
+  const { name, host: own, advertisedOf } = listener
+  const certificates = certificatesOf(listener, setting)
+  return ports.flatMap(([id, port]) => {
+    const tls = certificates.at(id - 1) ?? certificates.at(-1)
+    if (!tls) return []
+    const names = new CertificateNames(tls.cert)
+    const { host } = advertisedOf(id, port)
     if (host) return names.has(host) ? [] : `the certificate does not name ${host}, which listener ${name} advertises`
     if (EVERYWHERE.includes(own) || names.has(own)) return []
     const other = names.hostFor(own)

@@ -1,0 +1,85 @@
+// All Kafka services become one cluster with the same topics, so only those with the same logins can start together.
+import { itemsOf, needsLogin } from '../../ports/kafka/index.js'
+import { isLoopback } from '../../ports/hosts.js'
+import { flagValues } from '../compose/shell.js'
+import { listeningOf } from './kafka-ports.js'
+import { demandsOf } from './kafka-security.js'
+import { usersOfCommands } from './kafka-users.js'
+
+/** @typedef {import('./kafka.js').Broker} Broker */
+/** @typedef {Broker & { listening: ReturnType<typeof listeningOf> }} Secured */
+
+/**
+ * The brokers that start, with their listeners, and the `others`.
+ * @param {Broker[]} brokers @param {import('../compose/service.js').Service[]} senders of commands
+ * @param {import('../plan.js').Given} given @param {import('./kafka.js').Warn} warn
+ * @returns {{ kept: Secured[], others: Secured[] }}
+ */
+export function oneCluster(brokers, senders, given, warn) {
+  const added = senders.flatMap((sender) =>
+    sender.commands.flatMap((words) =>
+      usersOfCommands([words]).map((user) => {
+        const hosts = words.join(' ').match(/(?<![\w.-])[\w.-]+(?=:\d)/g) ?? []
+        const targets = (/** @type {string[]} */ names) =>
+          brokers.filter((one) => peersOf(one).some((peer) => names.includes(peer.split(':')[0])))
+        return { user, targets: [targets(hosts), targets(sender.hosts)].find((some) => some.length > 0) ?? brokers }
+      }),
+    ),
+  )
+  const all = brokers.map((broker) => {
+    const users = added.flatMap(({ user, targets }) => (targets.some((one) => arePeers(one, broker)) ? [user] : []))
+    return { ...broker, listening: listeningOf(broker, demandsOf(broker, users, given, warn)) }
+  })
+  const [model] = all.toSorted((a, b) => strictness(b) - strictness(a))
+  const others = all.filter((one) => strictness(model) > 0 && !isLike(one, model))
+  if (others.length === 0) return { kept: all, others }
+
+  const names = [...new Set(others.map(({ name }) => name))].join(', ')
+  const cause = `the logins or TLS of ${names} differ from those of ${model.name}, and all Kafka services share their topics here`
+  if (!given.insecure) {
+    warn(
+      `the ports of ${names} stay closed, because ${cause}. Use --insecure-ports to open all without logins, for this machine only`,
+    )
+    return { kept: all.filter((one) => !others.includes(one)), others }
+  }
+  for (const { unmet } of all.flatMap(demandsIn)) unmet.push({ need: 'login', cause })
+  return { kept: all, others: [] }
+}
+
+/** @param {Secured} broker */
+export const demandsIn = ({ listening }) => [...listening.demands.values()]
+
+/** Its own names, its controllers, its ZooKeepers and Redpanda's seeds. @param {Broker} broker */
+function peersOf({ config, service, commands }) {
+  const seeds = flagValues(commands.flat().join(' ').split(/\s+/), '--seeds')
+  const controllers = [config['controller.quorum.voters'], config['controller.quorum.bootstrap.servers'], ...seeds]
+  const [zookeepers, ...root] = (config['zookeeper.connect'] ?? '').split('/')
+  return [
+    ...(service?.hosts ?? []),
+    ...controllers.flatMap(itemsOf).map((item) => item.replace(/^\d+@|:\d+$/g, '')),
+    ...itemsOf(zookeepers).map((address) => `${address}:${root}`),
+  ].filter((peer) => !service?.published() || !(isLoopback(peer.split(':')[0]) || peer === '0.0.0.0'))
+}
+
+/** True for brokers of one cluster in Docker. @param {Broker} a @param {Broker} b */
+const arePeers = (a, b) => a.service === b.service || peersOf(a).some((peer) => peersOf(b).includes(peer))
+
+/** 0 for a broker without logins and TLS. @param {Secured} broker */
+function strictness(broker) {
+  const all = demandsIn(broker)
+  if (!all.some(needsLogin)) return all.some(({ protocol }) => protocol === 'SSL') ? 1 : 0
+  const published = all.filter(({ addresses }) => addresses?.length !== 0)
+  return 2 + (published.every(needsLogin) ? 2 : 0) + (published.some(({ unmet }) => unmet.length === 0) ? 1 : 0)
+}
+
+/** @param {Secured} broker @param {Secured} model */
+function isLike(broker, model) {
+  const isPeer = arePeers(broker, model)
+  const [own, wanted] = [broker, model].map((one) => {
+    const texts = demandsIn(one).map(({ protocol, needsCertificate, unmet, users, ca, addresses }) =>
+      JSON.stringify([protocol, needsCertificate, isPeer || [unmet.length, users?.toSorted(), ca, addresses]]),
+    )
+    return [...new Set(texts)].sort().join()
+  })
+  return own === wanted
+}

@@ -1,0 +1,166 @@
+// What each listener of a Kafka service asks of its clients, and what of that can't be enforced. access.js decides.
+import { hasLogin, hasTls, itemsOf, listenersOfFile, protocolOf } from '../../ports/kafka/index.js'
+import { checkSecurity } from '../../security/index.js'
+import { UNKNOWN } from '../compose/shell.js'
+import { isFile, isFolder } from '../text-files.js'
+import { byName } from './kafka-configs.js'
+import { certificateOf, trustedBy } from './kafka-tls.js'
+import { mechanismsOf, usersOfListener } from './kafka-users.js'
+
+/** @typedef {import('./kafka.js').Broker} Broker @typedef {import('./kafka.js').Warn} Warn */
+/** @typedef {import('../../ports/kafka/listener-access.js').Demands} Demands */
+/** @typedef {import('../../ports/kafka/listener-configs.js').ListenerConfig} ListenerConfig */
+
+const LISTENERS_MAX = 100
+
+/** Variables can't tell dots, dashes and underscores apart. @param {string} name */
+const dotted = (name) => name.toLowerCase().replace(/[._-]+/g, '.')
+
+/**
+ * By the listeners' names.
+ * @param {Broker} broker @param {import('./kafka-users.js').User[]} added by commands
+ * @param {{ hasUsers?: boolean, hasTls?: boolean }} flags @param {Warn} warn @returns {Map<string, Demands>}
+ */
+export function demandsOf(broker, added, flags, warn) {
+  const listeners = listenersOfFile(broker.config)
+  if (listeners.length > LISTENERS_MAX) throw new Error(`a broker has more than ${LISTENERS_MAX} listeners`)
+  const doubts = doubtsAbout(broker, listeners)
+  const isSecured = listeners.some(({ protocol }) => protocol !== 'PLAINTEXT')
+  const hasOpenListener = listeners.some(({ protocol }) => !hasLogin(protocol))
+
+  /** @param {ListenerConfig} listener @returns {Demands} */
+  function of({ name, protocol, port }) {
+    const { config, own } = configOf(broker.config, name, listeners)
+    const view = { ...broker, config }
+    /** @type {Demands['unmet']} */ const unmet = doubts.map((cause) => ({ need: 'login', cause, flag: '--user' }))
+    /** @template T @param {() => T} read @param {'login' | 'tls'} need @param {string} [flag] */
+    function attempt(read, need, flag) {
+      try {
+        return read()
+      } catch (error) {
+        return void unmet.push({ need, cause: error.message, flag })
+      }
+    }
+    function readUsers() {
+      const { usable, others } = mechanismsOf(view)
+      for (const other of others) warn(`clients can't log in with ${other} here, only with ${usable.join(' or ')}`)
+      const users = usersOfListener(view, name, added).filter((user) => isValid(user, warn))
+      if (users.length > 0) return users
+      if (!hasOpenListener || !/SCRAM/i.test(config['sasl.enabled.mechanisms']))
+        throw new Error('tabmq finds no users for it')
+      warn(`the file gives listener ${name} no users. Add them with kafka-configs on another listener, or use --user`)
+      return users
+    }
+
+    const clientAuth = hasTls(protocol) ? clientAuthOf(view, own, name, hasLogin(protocol)) : 'none'
+    const needsName = isSecured && !hasLogin(protocol) && deniesAnonymous(config)
+    const needsCertificate = clientAuth === 'requested' ? needsName : clientAuth !== 'none'
+    if (needsName && !needsCertificate)
+      unmet.push({ need: 'login', cause: 'only ACLs keep anonymous clients out, and tabmq has none', flag: '--user' })
+    if (
+      !protocolOf(config, name) &&
+      (isSecured || /SASL|SSL|TLS/i.test(name + config['listener.security.protocol.map']))
+    )
+      unmet.push({ need: 'login', cause: 'listener.security.protocol.map gives it no valid protocol', flag: '--user' })
+    else if (isSecured && protocol === 'PLAINTEXT' && config.listeners && port === undefined)
+      unmet.push({ need: 'login', cause: 'it is advertised but not in listeners', flag: '--user' })
+    return {
+      protocol,
+      needsCertificate,
+      users: hasLogin(protocol) && !flags.hasUsers ? attempt(readUsers, 'login', '--user') : undefined,
+      tls:
+        hasTls(protocol) && !flags.hasTls ? attempt(() => certificateOf(view, warn), 'tls', '--tls-cert') : undefined,
+      ca: needsCertificate ? attempt(() => trustedBy(view), 'login') : undefined,
+      unmet,
+    }
+  }
+  return new Map(listeners.map((listener) => [listener.name, of(listener)]))
+}
+
+/**
+ * The broker's configs with a listener's `own` on top, and without those of other listeners.
+ * @param {Broker['config']} all @param {string} name @param {ListenerConfig[]} listeners
+ */
+function configOf(all, name, listeners) {
+  const prefixOf = (/** @type {string} */ one) => `listener.name.${dotted(one)}.`
+  const names = [...listeners.map((one) => one.name), ...itemsOf(all['controller.listener.names'] ?? 'CONTROLLER')]
+  const prefixes = names.map(prefixOf).sort((a, b) => b.length - a.length)
+  /** @type {Broker['config'][]} */ const [common, own] = [{}, {}]
+  for (const [key, value] of Object.entries(all)) {
+    const isOf = (/** @type {string} */ prefix) =>
+      dotted(key).startsWith(prefix) &&
+      /^(ssl|sasl|plain|scram|oauthbearer|gssapi)\./.test(dotted(key).slice(prefix.length))
+    const prefix = key.startsWith('listener.name.') && prefixes.find(isOf)
+    if (!prefix) common[key] = value
+    else if (prefix === prefixOf(name)) own[dotted(key).slice(prefix.length)] = value
+  }
+  // An image turns these into the broker's location and password.
+  for (const key of Object.keys(own))
+    delete common[key.replace(/location$/, 'filename').replace(/password$/, 'credentials')]
+  return { config: { ...common, ...own }, own }
+}
+
+/**
+ * With SASL, only the listener's own setting counts (KIP-684). Bitnami's image requires certificates by default.
+ * @param {Broker} broker @param {Broker['config']} own @param {string} name @param {boolean} hasSasl
+ */
+function clientAuthOf({ config, images }, own, name, hasSasl) {
+  const isBitnami = images.some((image) => image.includes('bitnami'))
+  const common = config['ssl.client.auth'] || config['tls.client.auth'] || (isBitnami && 'required')
+  const value = own['ssl.client.auth'] || config[`tls.${dotted(name)}.client.auth`] || (!hasSasl && common) || 'none'
+  return value.replace(/['"]/g, '').toLowerCase()
+}
+
+/** @param {Broker['config']} config */
+const deniesAnonymous = (config) =>
+  Boolean(config['authorizer.class.name']) &&
+  !/true/i.test(config['allow.everyone.if.no.acl.found']) &&
+  !/User:ANONYMOUS/.test(config['super.users'])
+
+/** Why the broker may ask for more than its listeners show. @param {Broker} broker @param {ListenerConfig[]} listeners */
+function doubtsAbout({ config, configs, commands, service, doubts = [] }, listeners) {
+  const words = commands.flat()
+  const isNeeded = (/** @type {string} */ path) =>
+    /\/server\.properties$|^\/(mnt\/shared|(opt\/)?bitnami\/kafka|opt\/kafka)\/config$/.test(path)
+  const started = commands.filter((one) => one.join().includes('kafka-server-start')).flat()
+  const missing = [
+    ...(service?.files.targets.filter(isNeeded) ?? []),
+    ...started.filter((word) => word.endsWith('.properties')),
+  ].filter((path) => {
+    const source = service?.files.locate(path).source
+    return source && !(path.endsWith('config') ? isFolder(source) : isFile(source))
+  })
+
+  const written = byName(configs)
+  const hints = [
+    // Those whose address can't be read are not among the listeners.
+    ...(config.listeners ? [] : [written.listeners, written['advertised.listeners']])
+      .flatMap(itemsOf)
+      .map((item) => protocolOf(config, item.replace(/['"]|:.*/g, ''))),
+    config['security.inter.broker.protocol'],
+    ...words.filter((word) => word.includes(UNKNOWN) && /^[a-z.]*listener[a-z.]*=/.test(word)),
+  ]
+  const hasSettings =
+    Object.keys(config).some((key) => /(?<!zookeeper\.)(sasl\.enabled\.mech|sasl\.jaas|ssl\.keystore)/.test(key)) ||
+    /login\.config/.test(config.opts)
+  const isNamed = Boolean(config.listeners || config['advertised.listeners'])
+  const isHidden =
+    listeners.every(({ protocol }) => protocol === 'PLAINTEXT') &&
+    (/SASL|SSL/i.test(hints.join()) ||
+      (hasSettings && (!isNamed || listeners.some(({ name }) => !protocolOf(config, name)))))
+  return [
+    ...(service?.doubts ?? []),
+    ...doubts,
+    ...missing.map((path) => `its mounted ${path} is missing`),
+    ...(isHidden ? ["its broker has settings for SASL or TLS, but tabmq can't tell for which listener"] : []),
+  ].slice(0, 1)
+}
+
+/** @param {import('./kafka-users.js').User} user @param {Warn} warn */
+function isValid([name, password], warn) {
+  try {
+    return checkSecurity({ users: { [name]: password } })
+  } catch (error) {
+    return warn(`ignored the user ${name.slice(0, 40)}: ${error.message.replace(/^users: /, '')}`)
+  }
+}

@@ -1,0 +1,130 @@
+// Joins what a listener's configs ask for with the options `users` and `tls`, and lets access.js decide.
+import { accessTo } from '../../access.js'
+import { isLoopback } from '../hosts.js'
+import { hasLogin, hasTls, protocolWith } from './protocols.js'
+
+/** @typedef {import('../../security/options.js').Tls} Tls @typedef {import('../../access.js').Unmet} Unmet */
+/** @typedef {import('./configured-listeners.js').Options} Options @typedef {import('./listeners.js').Listener} Listener */
+/**
+ * What one listener of one broker asks of its clients.
+ * @typedef {Object} Demands
+ * @property {import('./protocols.js').Protocol} protocol
+ * @property {boolean} needsCertificate
+ * @property {import('../../config/services/kafka-users.js').User[]} [users]
+ * @property {Tls} [tls]
+ * @property {string} [ca] that client certificates are checked against
+ * @property {string[]} [addresses] at which a compose file publishes it
+ * @property {Unmet[]} unmet
+ */
+
+/** @param {Demands} demands */
+export const needsLogin = ({ protocol, needsCertificate, unmet }) =>
+  hasLogin(protocol) || needsCertificate || unmet.some(({ need }) => need === 'login')
+
+/**
+ * For configs that come from no file, and so bring no users and no stores.
+ * @param {import('./listener-configs.js').ListenerConfig} listener @param {Record<string, unknown>} config
+ * @param {Options} options @returns {Demands}
+ */
+export function demandsOfConfigs({ name, protocol }, config, { users, tls, command }) {
+  const clientAuth =
+    config[`listener.name.${name.toLowerCase()}.ssl.client.auth`] ?? (protocol === 'SSL' && config['ssl.client.auth'])
+  const needsCertificate = hasTls(protocol) && /required/i.test(String(clientAuth))
+  /** @type {Unmet[]} */ const unmet = []
+  if (hasLogin(protocol) && !users) unmet.push({ need: 'login', cause: 'users is not set', flag: '--user' })
+  if (hasTls(protocol) && !tls) unmet.push({ need: 'tls', cause: 'tls is not set', flag: '--tls-cert' })
+  if (needsCertificate && (command || !users))
+    unmet.push({ need: 'login', cause: 'only --config-file reads a truststore' })
+  return { protocol, needsCertificate, unmet }
+}
+
+/**
+ * A listener has one protocol on all brokers, because clients are sent from one to another.
+ * @param {string} name @param {Demands[]} all of each broker
+ * @param {{ getsUsers: boolean, getsTls: boolean, isPrivate: boolean }} given gets…: the option applies to the listener
+ * @param {Options} options
+ */
+export function listenerAccess(name, all, { getsUsers, getsTls, isPrivate }, { host, users, tls, command }) {
+  const [{ protocol }] = all
+  const hasOwnUsers = Boolean(users) && !command?.usersAreFromFiles
+  const asked = all.flatMap(({ unmet }) => unmet)
+  const unmet = asked.filter(({ flag }) => !(hasOwnUsers && flag === '--user'))
+  const login = getsUsers || hasLogin(protocol) || unmet.length < asked.length
+  for (const [need, has] of /** @type {const} */ ([
+    ['login', hasLogin],
+    ['tls', hasTls],
+  ]))
+    if (all.some((one) => has(one.protocol) !== has(protocol)))
+      unmet.push({ need, cause: 'its protocol differs between the brokers' })
+
+  // Only a compose file can offer other machines a way around the login.
+  const isBypass = !login && !all.every(({ ca }) => ca) && (hasOwnUsers || (!all[0].addresses && Boolean(users)))
+  // A program has no flag, and released ones rely on such a listener.
+  const reach = { host, insecure: command ? command.insecure : true }
+  const ofBrokers = all.map(({ addresses }) =>
+    accessTo(
+      {
+        name: `listener ${name}`,
+        login,
+        tls: getsTls || hasTls(protocol),
+        addresses: isPrivate || isBypass ? [] : addresses,
+        unmet,
+      },
+      reach,
+    ),
+  )
+  const access = ofBrokers.find((one) => isLoopback(one.host)) ?? ofBrokers[0]
+  const isWaived = unmet.some(({ need }) => need === 'login')
+  const certificates = all.flatMap(({ tls: own = tls, ca }) => (own ? { ...own, ca: isWaived ? undefined : ca } : []))
+  return {
+    isOpen: access.isOpen,
+    host: access.host,
+    protocol: protocolWith(access.login, access.tls),
+    mayLogIn: !access.login && (hasOwnUsers || (isWaived && Boolean(users))),
+    users: all.flatMap((one) => one.users ?? []),
+    certificates: access.tls ? certificates : [],
+    warning:
+      access.warning ??
+      (isBypass && !isLoopback(host) ? `listener ${name} has no login, so it listens only on 127.0.0.1` : undefined),
+  }
+}
+
+/**
+ * A listener of `--listener` must not be a way around the logins of the file that it overrides.
+ * @param {Listener} listener @param {Options} options @returns {Listener}
+ */
+export function withinFile(listener, { host, command }) {
+  const all = command?.services?.flatMap(({ demands }) => [...(demands?.values() ?? [])]) ?? []
+  if (hasLogin(listener.protocol) || !all.some(needsLogin))
+    return { ...listener, users: all.flatMap(({ users = [] }) => users) }
+  const open = all.filter((one) => !needsLogin(one) && one.addresses?.length !== 0)
+  /** @type {Unmet[]} */ const unmet =
+    open.length > 0 ? [] : [{ need: 'login', cause: 'the file asks every client for a login' }]
+  const addresses = open.flatMap((one) => one.addresses ?? [])
+  const access = accessTo(
+    { name: `listener ${listener.name}`, addresses, unmet },
+    { host, insecure: command?.insecure },
+  )
+  return { ...listener, isOpen: access.isOpen, host: access.host, warning: access.warning }
+}
+
+/**
+ * The brokers have one list of users. If other machines can log in, it leaves out those of the private listeners.
+ * @param {Listener[]} listeners the open ones @param {(warning: string) => void} warn
+ */
+export function usersOfFiles(listeners, warn) {
+  const exposed = listeners.filter(({ host, protocol }) => hasLogin(protocol) && !isLoopback(host))
+  const byLogin = (/** @type {Listener[]} */ some) =>
+    new Map(some.flatMap(({ users = [] }) => users).map((user) => [`${user[0]}:${user[2]}`, user]))
+  const kept = byLogin((exposed.length > 0 ? exposed : listeners).toReversed())
+  for (const listener of listeners) {
+    const lost = [...byLogin([listener])].flatMap(([login, [name, password]]) =>
+      kept.get(login)?.[1] === password ? [] : name,
+    )
+    if (lost.length > 0)
+      warn(
+        `ignored listener ${listener.name}'s password for ${[...new Set(lost)].join(', ')}, because all listeners share their users here`,
+      )
+  }
+  return [...kept.values()]
+}
