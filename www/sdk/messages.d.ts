@@ -22,7 +22,7 @@ export type ToBroker =
   /** The TCP port of each broker, and the host of those that advertise one, by id, on one listener (by default 0). */
   | { type: 'advertise'; ports: [number, number][]; hosts?: [number, string][]; listener?: number }
   /** The users of `listen`. The salts of their SCRAM credentials are derived from the random `saltKey`. */
-  | { type: 'setUsers'; users: [name: string, password: string][]; saltKey: Uint8Array }
+  | { type: 'setUsers'; users: [name: string, password: string, mechanism?: string][]; saltKey: Uint8Array }
   /** With a port for the response: true once the broker knows of no stored credential. See cluster/credentials.js. */
   | { type: 'resetCredentials' }
   /** Closes the connections of a tab or worker that has ended. */
@@ -46,6 +46,8 @@ export interface ToAcceptor {
   listener?: number
   /** True if the broker serves nothing before a SASL login. */
   mustLogIn?: boolean
+  /** True if the broker serves the client both with and without a login. */
+  mayLogIn?: boolean
 }
 
 /** From a broker's worker to the owner's page. */

@@ -20,7 +20,7 @@ const WARNING_LENGTH_MAX = 500
 /**
  * Prints the plan's warnings.
  * @param {{ 'config-file'?: string[], 'compose-profile'?: string[], brokers?: string, 'data-dir'?: string, topic?: string[],
- *   user?: string[], 'tls-cert'?: string, host?: string }} flags
+ *   user?: string[], 'tls-cert'?: string, host?: string, 'insecure-ports'?: boolean }} flags
  * @param {[name: string, value: string | null][]} overrides @returns {Plan | undefined}
  */
 export function readPlan(flags, overrides) {
@@ -58,6 +58,7 @@ export function readPlan(flags, overrides) {
     overrides,
     topics: flags.topic?.map((topic) => topic.split(':')[0]),
     hasUsers: flags.user !== undefined,
+    insecure: flags['insecure-ports'],
     hasTls: flags['tls-cert'] !== undefined,
   }
   const plan = orRefuse(() => planOf(files, given, warn))
