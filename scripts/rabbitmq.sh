@@ -3,9 +3,10 @@
 # the two ports after the last. Without arguments it only installs RabbitMQ, from conda-forge into ~/.cache/tabmq. Further arguments
 # are a command of rabbitmqctl for that server. DELAYED_PLUGIN may name a folder with the plugin for `x-delayed-message`.
 # STOMP_PORT and WEB_STOMP_PORT enable the STOMP plugins on these ports. MORE_PLUGINS is a comma-separated list of further plugins.
+# RABBITMQ_RELEASE chooses another release, such as 3.13.7.
 set -euo pipefail
 
-VERSION=4.2.5
+VERSION=${RABBITMQ_RELEASE:-4.2.5}
 home=${XDG_CACHE_HOME:-$HOME/.cache}/tabmq/rabbitmq-$VERSION
 if [ ! -f "$home/.done" ]; then
   command -v micromamba >/dev/null || { echo "RabbitMQ is installed with micromamba, which is missing" >&2; exit 1; }

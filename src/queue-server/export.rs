@@ -3,7 +3,7 @@
 //! Messages are packed one after the other, for `www/sdk/node/migrate/rabbitmq/backlog.js`:
 //!
 //! ```text
-//! f64 id or offset, f64 expiration in ms (infinite: none), u8 flags, short exchange, short routing key,
+//! f64 id or offset, f64 expiration or delay in ms (infinite: none), u8 flags, short exchange, short routing key,
 //! long properties as AMQP sends them, long body
 //! ```
 
@@ -59,14 +59,15 @@ pub fn pack_messages(messages: Vec<Waiting>, is_delayed: bool, now: Instant, use
     let mut packed = Vec::new();
     for Waiting { id, deadline, mut message, .. } in messages {
         let properties = &mut message.properties;
-        match deadline.map(|at| at.0.saturating_sub(now.0)) {
+        let left_ms = deadline.map(|at| at.0.saturating_sub(now.0));
+        match left_ms {
             Some(ms) if is_delayed => {
                 properties.headers.get_or_insert_default().set("x-delay", Value::I64(ms.max(1) as i64));
             }
             Some(ms) => properties.expiration = Some(ms.min(EXPIRATION_MS_MAX).to_string().into()),
             None => {}
         }
-        pack(&mut packed, id.0, message, user);
+        pack(&mut packed, id.0, message, left_ms.filter(|_| is_delayed), user);
     }
     packed
 }
@@ -75,12 +76,12 @@ pub fn pack_messages(messages: Vec<Waiting>, is_delayed: bool, now: Instant, use
 pub fn pack_records(batch: &Bytes, user: Option<&str>) -> Result<Vec<u8>, String> {
     let mut packed = Vec::new();
     for record in decode_records(batch).map_err(|error| error.to_string())? {
-        pack(&mut packed, record.offset.0 as u64, to_message(record), user);
+        pack(&mut packed, record.offset.0 as u64, to_message(record), None, user);
     }
     Ok(packed)
 }
 
-fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, user: Option<&str>) {
+fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, delay_ms: Option<u64>, user: Option<&str>) {
     let body = fields::text(&message, fields::BODY);
     let has_openwire_body = body.is_some_and(|kind| matches!(&kind[..], b"map" | b"stream" | b"object"));
     let properties = &mut message.properties;
@@ -109,7 +110,8 @@ fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, user: Option<&str
         properties.expiration = None;
     }
     to.put_f64(position as f64);
-    to.put_f64(ttl.map_or(f64::INFINITY, |ttl| ttl.as_millis() as f64));
+    let ttl_ms = ttl.map_or(f64::INFINITY, |ttl| ttl.as_millis() as f64);
+    to.put_f64(delay_ms.map_or(ttl_ms, |ms| ms as f64));
     to.put_u8(flags.iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag).sum());
     write_short(to, message.exchange.as_bytes());
     write_short(to, &message.routing_key);

@@ -4,6 +4,7 @@
 #![cfg(target_arch = "wasm32")]
 
 mod export;
+mod rules;
 mod sink;
 
 use bytes::Bytes;
@@ -16,6 +17,7 @@ use tabmq_management::Request;
 use tabmq_queue_server::{Input, Options, Output, Peer, PortUsers, ProtocolKind, Server, Sharing, SocketId};
 
 pub use export::JournalExport;
+pub use rules::{BindingKeys, PolicyChooser};
 pub use sink::Sink;
 pub use tabmq_sasl_web::SaslLoginHost;
 

@@ -4,8 +4,8 @@ import { after } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { connectKafka, createCluster, migrate } from '../../../dist/sdk/node.js'
 import { addressOf, usualApiAddresses } from '../../../www/sdk/node/migrate/rabbitmq/address.js'
-import { matchesTopic } from '../../../www/sdk/node/migrate/rabbitmq/routes.js'
 import { MAIN, MORE, survivesKills } from '../../clients/migrate/rabbitmq/cases.mjs'
+import { RERUNS, matchesAfterChanges } from '../../clients/migrate/rabbitmq/reruns.mjs'
 import { apiOf, openSource } from '../../clients/migrate/rabbitmq/support.mjs'
 import { certificate } from '../../support/certificates.mjs'
 import { defer, open, until } from '../../support/node.mjs'
@@ -30,9 +30,13 @@ async function block() {
 }
 
 for (const [name, run] of Object.entries(MAIN)) test(name, (t) => run(t, target))
-for (const [name, run] of Object.entries(MORE)) testMore(name, (t) => run(t, target))
+for (const [name, run] of Object.entries({ ...MORE, ...RERUNS })) testMore(name, (t) => run(t, target))
 
 testMore('a migration that is killed loses nothing, and keeps the order', (t) => survivesKills(t, target, 2))
+
+testMore('after random changes on both sides, a success means that they are equal', (t) =>
+  matchesAfterChanges(t, target, Number(process.env.SEED ?? 1), 25),
+)
 
 testMore('amqps and an https management API work with a private CA', async (t) => {
   const tls = await certificate(t)
@@ -83,18 +87,4 @@ test("the management API's address is derived only from the usual ports", () => 
       () => addressOf(url),
       (/** @type {Error} */ { name, message }) => name === 'TabmqOptionError' && !/cret/.test(message),
     )
-})
-
-test('a topic pattern matches as in RabbitMQ', () => {
-  const keys = ['', 'a', 'a.b', 'a.b.c', 'a..c']
-  const matching = (/** @type {string} */ pattern) => keys.filter((key) => matchesTopic(pattern, key))
-  assert.deepEqual(['#', '*', '', 'a.#', 'a.*.c', '#.b.#', '*.*'].map(matching), [
-    keys,
-    ['a'],
-    [''],
-    keys.slice(1),
-    ['a.b.c', 'a..c'],
-    ['a.b', 'a.b.c'],
-    ['a.b'],
-  ])
 })

@@ -5,9 +5,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { createConnection } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { connectKafka } from '../../../../dist/sdk/node.js'
 import { publishAll } from '../../../../www/sdk/node/migrate/rabbitmq/publisher.js'
 import { defer, tabmq, until } from '../../../support/node.mjs'
 import { seeded } from '../../../support/seeded.mjs'
+import { asRabbitMq43 } from './refusals.mjs'
 import { assertListed, bodies, clientOf, named, numbers, setUp, urlOf } from './support.mjs'
 
 /** @typedef {(t: import('node:test').TestContext, target: import('./support.mjs').Target) => Promise<void>} Case */
@@ -73,7 +75,8 @@ export const MAIN = {
     assert.deepEqual(envelopes([failure]), ['failed order.new 600'])
     assert.equal(failure.properties.headers?.['x-death']?.[0].queue, 'orders')
 
-    const again = await move({ from: dataDir })
+    const again = await move({ from: dataDir, allowLoss: true })
+    assertListed(again.leftOut, 'orders', /lacks 599 messages/)
     assert.deepEqual([again.copied.messages, await client.count('orders')], [0, 0])
     assert.deepEqual(
       again.items.filter(({ kind, action }) => action !== 'none' && kind !== 'virtual host'),
@@ -159,7 +162,7 @@ export const MORE = {
     await api('PUT', 'users/exact-mover', { password: 'secret', tags: 'impersonator' })
     await api('PUT', 'permissions/exact/exact-mover', ALL)
     await client.send('', 'brief', ['signed'], { userId: 'guest' })
-    await move({ to: urlOf(target, 'exact', 'exact-mover:secret'), managementUrl: 'none' })
+    await move({ to: urlOf(target, 'exact', 'exact-mover:secret'), managementUrl: 'none', allowLoss: true })
     assert.equal((await moved.take('brief'))[0].properties.userId, 'guest')
   },
 
@@ -243,9 +246,26 @@ export const MORE = {
 
     await api('PUT', 'users/rules-ann', { password: 'rotated', tags: '' })
     await api('DELETE', 'parameters/shovel/rules/forward')
-    await move()
-    await clientOf(t, urlOf(target, 'rules-2', 'rules-ann:rotated'))
-    assert.equal(await api('GET', 'parameters/shovel/rules/forward'), undefined)
+    await source.api('DELETE', 'global-parameters/rules-limit')
+    const again = await move({ dryRun: true })
+    assert.deepEqual(named(again.conflicts), ['global parameter rules-limit', 'user rules-ann'])
+    assert.deepEqual(named(again.items.filter(({ action }) => action === 'create')), ['shovel forward'])
+  },
+
+  async 'queues are adapted to what RabbitMQ 4.3 accepts, and the plan says so'(t, target) {
+    const { source, url, move, createVhost } = await setUp(t, target, 'newest')
+    const moved = await createVhost()
+    const args = { 'x-queue-master-locator': 'min-masters', 'x-queue-version': 1, 'x-consumer-timeout': 600_000 }
+    await source.client.assertQueue('old', { arguments: { ...args, 'x-queue-mode': 'lazy' } })
+    await source.client.assertQueue('brief', { durable: false })
+    for (const queue of ['old', 'brief']) await source.client.send('', queue, ['one'])
+    const to = await asRabbitMq43(t, url)
+    const { leftOut } = await move({ to, dryRun: true })
+    for (const key of Object.keys(args)) assertListed(leftOut, 'old', new RegExp(`without the argument ${key}`))
+    assertListed(leftOut, 'brief', /becomes durable/)
+    for (const count of [2, 0]) assert.equal((await move({ to })).copied.messages, count)
+    assert.equal((await moved.assertQueue('old', { arguments: { 'x-queue-mode': 'lazy' } })).messageCount, 1)
+    assert.equal((await moved.assertQueue('brief')).messageCount, 1)
   },
 
   async 'a user with one virtual host and no management API gets what AMQP can make'(t, target) {
@@ -327,7 +347,7 @@ export const MORE = {
     const events = await moved.take('events', 20, FROM_START)
     assert.deepEqual([bodies(events), events[0].properties.headers?.n], [numbers(0, 20), 7])
     assert.deepEqual(bodies(await moved.take('work')), [...numbers(2, 10), ...numbers(20, 28)])
-    assert.equal((await move({ from })).copied.messages, 2)
+    assert.equal((await move({ from, allowLoss: true })).copied.messages, 2)
     assert.deepEqual(bodies(await moved.take('work')), numbers(28, 30))
   },
 
@@ -374,18 +394,19 @@ export const MORE = {
     await client.send('chat', 'hello', numbers(0, 700), { persistent: false })
     await client.get('brief')
 
-    const first = await move()
-    assert.match(first.warnings[0], /transient messages .* DON'T MOVE/)
-    const moved = await connect()
-    assert.deepEqual(bodies(await moved.take('mixed')), ['1'])
+    const from = await connectKafka({ brokers: source.listening })
+    defer(t, () => from.close())
+    await assert.rejects(move({ from }), /transient messages .* --source-management-url/)
+    assert.equal((await move({ from, allowLoss: true })).copied.messages, 1)
     for (const n of [2, 3, 4]) await client.send('', 'mixed', [`${n}`], { persistent: n === 3 })
-    await move({ sourceManagementUrl: source.managementUrl })
-    assert.deepEqual(bodies(await moved.take('mixed')), ['0', '2', '3', '4'])
+    await move({ from, sourceManagementUrl: source.managementUrl })
+    assert.equal((await move()).copied.messages, 0)
+    const moved = await connect()
+    assert.deepEqual(bodies(await moved.take('mixed')), ['1', '0', '2', '3', '4'])
     assert.deepEqual(
       envelopes(await moved.take('brief')),
       numbers(0, 700).map((n) => `chat hello ${n}`),
     )
-    assert.equal((await move({ sourceManagementUrl: source.managementUrl })).copied.messages, 0)
     const kept = await client.take('mixed')
     assert.deepEqual([bodies(kept), kept.some(({ fields }) => fields.redelivered)], [numbers(0, 5), false])
   },
@@ -431,7 +452,7 @@ export const MORE = {
     assert.equal((await move(blind)).copied.messages, 20)
     assert.deepEqual(bodies(await moved.take('work')), numbers(0, 30))
 
-    const record = Buffer.from(JSON.stringify({ version: 2, number: 1e6 }))
+    const record = Buffer.from(JSON.stringify({ version: 3, number: 1e6 }))
     moved.sendToQueue('tabmq.migrate.progress', record)
     await moved.waitForConfirms()
     await assert.rejects(move(), /a newer tabmq has begun this migration/)
@@ -454,13 +475,14 @@ export const MORE = {
     assert.deepEqual(envelopes(await moved.take('orders')), ['tabmq.migrate order.new order'])
     assert.deepEqual(envelopes(await moved.take('audit')), ['tabmq.migrate order.new order', 'shop login login'])
 
+    for (const queue of ['orders', 'audit']) await source.client.purgeQueue(queue)
     await source.client.send('shop', 'login', ['again'])
     await assert.rejects(
       move({ onPlan: () => moved.unbindQueue('audit', 'shop', '#') }),
       /returned a message .*NO_ROUTE/,
     )
     await move()
-    assert.deepEqual(envelopes(await moved.take('audit')), ['tabmq.migrate login again'])
+    assert.deepEqual(envelopes(await moved.take('audit')), ['shop login again'])
   },
 
   async 'a target that blocks publishers is reported'(t, target) {
@@ -490,7 +512,8 @@ export async function survivesKills(t, target, kills) {
     ['audit', QUORUM],
   ]))
     await moved.assertQueue(queue, options)
-  const start = () => tabmq(t, 'migrate', source.listening[0], '--to', url, '--management-url', target.managementUrl)
+  const apis = ['--management-url', target.managementUrl, '--source-management-url', source.managementUrl]
+  const start = () => tabmq(t, 'migrate', source.listening[0], '--to', url, ...apis)
   const arrived = async () => (await moved.count('orders')) + (await moved.count('audit'))
   const below = seeded(kills)
   for (let kill = 0; kill < kills; kill++) {

@@ -3,15 +3,29 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { startRabbitMq } from '../../../support/rabbitmq.mjs'
 import { MAIN, MORE, survivesKills } from './cases.mjs'
+import { RERUNS, matchesAfterChanges } from './reruns.mjs'
 import { assertListed, bodies, numbers, setUp } from './support.mjs'
 
 const rabbitmq = await startRabbitMq()
 after(() => rabbitmq.close())
 const target = { ...rabbitmq, isReal: true, block: rabbitmq.alarm }
 
-for (const [name, run] of Object.entries({ ...MAIN, ...MORE })) test(name, (t) => run(t, target))
+for (const [name, run] of Object.entries({ ...MAIN, ...MORE, ...RERUNS })) test(name, (t) => run(t, target))
 
 test('a migration that is killed at ten points loses nothing, and keeps the order', (t) => survivesKills(t, target, 10))
+
+test('after random changes on both sides, a success means that they are equal', (t) =>
+  matchesAfterChanges(t, target, 1, 30))
+
+test("a virtual host's max-queues is a conflict of the plan", async (t) => {
+  const { source, api, move, createVhost } = await setUp(t, target, 'few')
+  await source.client.assertQueue('work')
+  await createVhost()
+  await api('PUT', 'vhost-limits/few/max-queues', { value: 2 })
+  assertListed((await move({ dryRun: true })).conflicts, 'few', /room for 3 queues/)
+  await api('PUT', 'vhost-limits/few/max-queues', { value: 3 })
+  await move()
+})
 
 test("a body above RabbitMQ's max_message_size is listed", async (t) => {
   const { source, move } = await setUp(t, target, 'large')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import amqplib from 'amqplib'
 import { createCluster, migrate } from '../../../../dist/sdk/node.js'
-import { defer } from '../../../support/node.mjs'
+import { defer, until } from '../../../support/node.mjs'
 
 /**
  * @typedef {import('node:test').TestContext} TestContext
@@ -53,6 +53,17 @@ export async function clientOf(t, url) {
     async send(exchange, key, texts, options = {}) {
       for (const text of texts) channel.publish(exchange, key, Buffer.from(text), { persistent: true, ...options })
       await channel.waitForConfirms()
+    },
+    /** Reads all messages, and leaves them in the queue. @param {string} queue */
+    async peek(queue) {
+      const own = await connection.createChannel()
+      /** @type {import('amqplib').Message[]} */ const seen = []
+      const total = await count(queue)
+      // Not with basic.get, after which a quorum queue of RabbitMQ 3.13 has another order.
+      await own.consume(queue, (message) => message && seen.push(message))
+      await until(`${total} messages are read`, () => seen.length >= total)
+      await own.close()
+      return seen
     },
     /** Consumes so many messages; by default all. @param {string} queue @param {number} [wanted] @param {object} [args] */
     async take(queue, wanted = undefined, args = {}) {

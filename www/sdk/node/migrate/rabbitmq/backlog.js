@@ -22,7 +22,7 @@ const [IS_PERSISTENT, HAS_MORE_KEYS, HAS_OTHER_USER, HAS_OPENWIRE_BODY] = [1, 2,
  * @typedef {Object} Message
  * @property {string} lane
  * @property {number} position its id or offset
- * @property {number} ttl the ms that it has left, or Infinity
+ * @property {number} ttl the ms until it expires or, if it is delayed, is due; or Infinity
  * @property {string} exchange
  * @property {Buffer} key
  * @property {Buffer} properties as AMQP sends them
@@ -41,6 +41,7 @@ export class Backlog {
   /** The only `user_id` that the target accepts, if it checks them. @type {string | undefined} */ user
   /** @type {JournalExport} */ #journal
   /** @type {number | undefined} */ #file
+  /** The ends of the topics, as they were first seen. @type {Map<string, string>} */ #ends = new Map()
   #reader
   #admin
   #signal
@@ -110,11 +111,23 @@ export class Backlog {
       const starts = await this.#admin.listOffsets({ topic, at: 'logStart' })
       const ends = await this.#admin.listOffsets({ topic, at: 'lastStable' })
       const spans = starts.map(({ partition, offset }, at) => ({ partition, start: +offset, end: +ends[at].offset }))
+      if (!this.#ends.has(topic)) this.#ends.set(topic, endsOf(spans))
       return { id: topics[0].topicId.replaceAll('-', ''), spans }
     } catch (error) {
       if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') return undefined
+      if (error.type === 'TOPIC_AUTHORIZATION_FAILED')
+        throw new KafkaJSNonRetriableError(
+          `The source does not let this login read '${topic}', which its queues need. Migrate its data folder or a snapshot instead.`,
+          { cause: error },
+        )
       throw error
     }
+  }
+
+  /** True if the journal or a topic has grown since it was read. */
+  async hasChanged() {
+    for (const [topic, ends] of this.#ends) if (endsOf((await this.topic(topic))?.spans ?? []) !== ends) return true
+    return false
   }
 
   /** The committed records of a partition, as messages. @param {string} topic @param {Span} span */
@@ -225,6 +238,8 @@ export class Backlog {
     this.#journal.free()
   }
 }
+
+const endsOf = (/** @type {Span[]} */ spans) => String(spans.map(({ end }) => end))
 
 /** @template T @param {string} what @param {() => T} read throws the wasm's texts */
 function reading(what, read) {

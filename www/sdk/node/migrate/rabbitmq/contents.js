@@ -29,10 +29,18 @@ export async function* selected(selection, { backlog, target }, skipped = { tooL
     })
 }
 
+/** The messages that the source still has of those that earlier runs have copied or skipped. @param {Selection} selection @param {Ends} ends */
+export async function* copiedBefore({ cursors, ...selection }, { backlog }) {
+  if (Object.keys(cursors).length === 0) return
+  for await (const messages of remaining({ ...selection, cursors: {} }, backlog))
+    yield messages.filter(({ lane, position }) => position < (cursors[lane] ?? 0))
+}
+
 /** The number of all messages. @param {number} id @param {import('./backlog.js').Backlog} backlog */
-export async function countOf(id, backlog, cursors = {}) {
+export async function countOf(id, backlog) {
   let count = 0
-  for await (const some of remaining({ id, isDelayed: false, cursors, room: NO_LIMIT }, backlog)) count += some.length
+  for await (const some of remaining({ id, isDelayed: false, cursors: {}, room: NO_LIMIT }, backlog))
+    count += some.length
   return count
 }
 

@@ -28,35 +28,34 @@ const RECEIPT = {
  * @property {string} key in the progress
  * @property {(message: Message) => string} exchangeOf
  * @property {boolean} isMandatory
- * @property {(held: number, firstExpiry: number) => Promise<number>} measure resolves with the queue's length, and rejects
- *   if that is below `held` without a reason
+ * @property {import('./comparison.js').Expected} expected gets the messages that are sent
+ * @property {() => Promise<unknown>} [check] rejects if the queue lacks some of them
  */
 
 /**
- * The counts of a queue, once it has so many messages or the time is over.
- * @param {Connection} connection @param {string} name @param {number} wanted @param {number} ms @param {AbortSignal} signal
+ * The counts of a queue, once it is long enough or the time is over.
+ * @param {Connection} connection @param {string} name @param {(length: number) => boolean} isEnough
+ * @param {number} ms @param {AbortSignal} signal
  */
-export async function countsOf(connection, name, wanted, ms, signal) {
+export async function countsOf(connection, name, isEnough, ms, signal) {
   for (const end = Date.now() + ms; ; await sleep(50, signal)) {
     const counts = await connection.ask((channel) => channel.checkQueue(name))
-    if (counts.messageCount >= wanted || counts.consumerCount > 0 || Date.now() >= end) return counts
+    if (isEnough(counts.messageCount) || counts.consumerCount > 0 || Date.now() >= end) return counts
   }
 }
 
 /**
- * Counts the messages of an interrupted window that have arrived. Both the receipts and the queue's growth must show
- * them: the queue alone may have grown by the messages of others, and a receipt may follow a message that was refused.
- * @param {QueueState} state @param {Connection} connection @param {(wanted: number) => Promise<number>} lengthOf the queue
- * @returns {Promise<QueueState>}
+ * Counts the messages of an interrupted window that have arrived. If a receipt has followed a message that was refused,
+ * the comparison finds the queue too short.
+ * @param {QueueState} state @param {Connection} connection @returns {Promise<QueueState>}
  */
-export async function settled({ sending, ...state }, connection, lengthOf) {
+export async function settled({ sending, ...state }, connection) {
   if (!sending) return state
   const { value } = await connection.attempt((channel) => channel.checkQueue(RECEIPTS))
-  const receipts = Math.min((value?.messageCount ?? 0) - sending.receipts, sending.places.length)
-  const length = await lengthOf(state.held + receipts)
-  const arrived = Math.max(0, Math.min(receipts, length - state.held))
-  const held = Math.max(state.held, Math.min(length, state.held + sending.places.length))
-  return { ...after(state, sending.places.slice(0, arrived)), held }
+  const arrived = Math.max(0, Math.min((value?.messageCount ?? 0) - sending.receipts, sending.places.length))
+  // One message can be ahead of its receipt, and a restart of the broker drops all receipts.
+  const unsure = Math.min(sending.places.length - arrived, arrived > 0 ? 1 : Infinity)
+  return { ...after(state, sending.places.slice(0, arrived)), repeated: state.repeated + unsure }
 }
 
 /**
@@ -66,7 +65,7 @@ export async function settled({ sending, ...state }, connection, lengthOf) {
  */
 export async function copy(messages, destination, { connection, progress }, first, onCopied) {
   const { name, key, exchangeOf, isMandatory } = destination
-  let [state, firstExpiry] = [first, Infinity]
+  let state = first
   for await (const window of windowsOf(messages)) {
     let { messageCount: receipts } = await connection.ask((channel) => channel.checkQueue(RECEIPTS))
     if (receipts >= RECEIPTS_MAX) {
@@ -76,23 +75,22 @@ export async function copy(messages, destination, { connection, progress }, firs
     }
     const places = window.map(placeOf)
     await progress.save(key, { ...state, sending: { receipts, places } })
-    firstExpiry = Math.min(firstExpiry, Date.now() + Math.min(...window.map(({ ttl }) => ttl)))
+    destination.expected.add(window)
     const { accepted, returned } = await progress.publish(
       window.flatMap((message) => [{ ...message, exchange: exchangeOf(message), isMandatory }, RECEIPT]),
     )
     const refused = returned ? 0 : window.findIndex((_, at) => !accepted[2 * at])
     if (refused >= 0) {
-      const held = await destination.measure(state.held + refused, 0).catch(() => state.held)
-      await progress.save(key, { ...after(state, places.slice(0, refused)), held })
+      const repeated = state.repeated + window.filter((_, at) => at >= refused && accepted[2 * at]).length
+      await progress.save(key, { ...after(state, places.slice(0, refused)), repeated })
       throw new KafkaJSNonRetriableError(
         returned
           ? `RabbitMQ has returned a message for '${name}' (${returned}): the queue or its binding was deleted. Run this again.`
           : `RabbitMQ has refused a message for '${name}' (nack): the queue is full or unavailable. Check the length limits of the target's policies, and run this again.`,
       )
     }
-    const bytes = window.reduce((sum, { body }) => sum + body.length, state.bytes)
-    const held = await destination.measure(state.held + window.length, firstExpiry)
-    state = { ...after(state, places), bytes, held }
+    await destination.check?.()
+    state = after(state, places)
     onCopied(window.length)
   }
   return state

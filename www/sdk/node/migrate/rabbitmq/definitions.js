@@ -13,7 +13,7 @@ import { createHash } from 'node:crypto'
  *   topic?: string | null, topic_id?: string | null, positions?: [number, number][], is_of_shovel?: boolean }} QueueFields
  * @typedef {{ source: string, destination: string, destination_type: string, routing_key: ExactText, rank?: number | null }} BindingFields
  * @typedef {ExchangeFields & { args: Arguments }} Exchange
- * @typedef {QueueFields & { args: Arguments }} Queue
+ * @typedef {QueueFields & { args: Arguments, isMadeDurable?: boolean }} Queue
  * @typedef {{ source: string, destination: string, isToQueue: boolean, key: string, args: Arguments }} Binding
  * @typedef {{ name: string, pattern: string, 'apply-to': string, priority: number, definition: Record<string, unknown> }} Policy
  * @typedef {{ name: string, component: string, value: Record<string, unknown> }} Parameter
@@ -64,7 +64,7 @@ export function definitionsOf(exported, leftOut) {
     for (const { source, destination, routing_key: key } of vhost.bindings)
       if (typeof key !== 'string') {
         const text = `its key is not UTF-8. Let the application bind '${destination}' again`
-        leftOut.push({ kind: 'binding', name: nameIn(vhost, source), text, losesMessages: false })
+        leftOut.push({ kind: 'binding', name: nameIn(vhost, source), text, losesMessages: true })
       }
     // The order of its bindings decides where a consistent-hash exchange sends a key.
     const bindings = vhost.bindings

@@ -1,11 +1,12 @@
 // The step of a migration that moves the queues to RabbitMQ. docs/MIGRATE.md says what it promises.
-import { TabmqOptionError } from '../../../base/index.js'
+import { JOURNAL_TOPIC, TabmqOptionError } from '../../../base/index.js'
 import { addressOf, apiAddressOf } from './address.js'
-import { Api } from './api.js'
+import { Api, pathOf } from './api.js'
 import { Backlog } from './backlog.js'
 import { countOf, messagesText } from './contents.js'
 import { definitionsOf, isUsed, nameIn } from './definitions.js'
-import { addFromMemory } from './running-source.js'
+import { RECORDS } from './names.js'
+import { addFromMemory, digestOfMemory, ownApi } from './running-source.js'
 import {
   Settings,
   globalSettings,
@@ -20,7 +21,12 @@ import { Target } from './target.js'
 import { VhostMove } from './vhost.js'
 
 const IN_MEMORY =
-  "The source is running. Its transient messages (amqplib's default) and non-durable queues are only in its memory, and DON'T MOVE. To move them, give the address of its management API with --source-management-url."
+  "the running source has its transient messages (amqplib's default) and non-durable queues only in memory. To move them, give the address of its management API with --source-management-url"
+/** The users that don't move, and why. */
+const OWN_USERS = new Map([
+  ['guest', 'its password is well known'],
+  ['tabmq-page', "only tabmq's page logs in with it"],
+])
 
 /**
  * @typedef {import('../../../migrate/step.js').Context<string>} Context
@@ -50,7 +56,8 @@ class RabbitmqStep {
   #target
   /** @type {Backlog | undefined} */ #backlog
   /** The name on the target of each virtual host that moves. @type {Map<string, string>} */ #names = new Map()
-  /** Those that have something to do. @type {VhostMove[]} */ #moves = []
+  /** @type {VhostMove[]} */ #moves = []
+  #hasMemoryChanged = async () => false
   #vhosts
   #accounts
   #shovels
@@ -78,13 +85,13 @@ class RabbitmqStep {
     backlog.user = target.onlyUser
     this.warnings.push(...backlog.warnings)
     const definitions = definitionsOf(backlog.definitions(), this.leftOut)
-    await this.#addFromMemory(definitions, backlog)
+    await this.#addFromMemory(definitions, backlog, own && queues)
     const moves = await this.#planVhosts(definitions, backlog)
     for (const move of moves) await move.plan()
     const done = new Set(moves.flatMap((move) => [...move.done]))
     await this.#planShovels(definitions, await this.#planAccounts(definitions, done), done)
-    const hasMore = this.#accounts.digests.length + this.#shovels.digests.length > 0
-    this.#moves = moves.filter((move) => hasMore || move.hasWork)
+    for (const move of moves) await move.planLeftovers()
+    this.#moves = moves
     if (source.isLive && this.#count > 0)
       this.warnings.push(
         'Messages that are copied stay in the running source. Stop its consumers, or both sides process them.',
@@ -107,8 +114,8 @@ class RabbitmqStep {
   async verify({ onProgress }) {
     let done = 0
     for (const move of this.#moves) {
-      await move.verifyMessages()
       await move.verifyDefinitions()
+      await move.verifyMessages()
       onProgress({ done: (done += move.count), of: this.#count })
     }
     await this.#vhosts.verify()
@@ -120,6 +127,13 @@ class RabbitmqStep {
     for (const move of this.#moves) await move.remember(this.#shovels.digests)
   }
 
+  async finish() {
+    if (this.#context.source.isLive && ((await this.#backlog?.hasChanged()) || (await this.#hasMemoryChanged())))
+      this.#context.needsAnotherRun(
+        "The source's queues have changed during the migration. Stop their clients, and run this again.",
+      )
+  }
+
   async close() {
     await Promise.all([this.#target.close(), this.#backlog?.close()])
   }
@@ -128,11 +142,21 @@ class RabbitmqStep {
     return this.#moves.reduce((sum, { count }) => sum + count, 0)
   }
 
-  /** @param {Definitions} definitions @param {Backlog} backlog */
-  async #addFromMemory(definitions, backlog) {
+  /** @param {Definitions} definitions @param {Backlog} backlog @param {Parameters<typeof ownApi>[0] | undefined} queues */
+  async #addFromMemory(definitions, backlog, queues) {
+    const api = (await this.#sourceApi()) ?? (queues && ownApi(queues))
+    if (api) {
+      const before = await digestOfMemory(api)
+      this.#hasMemoryChanged = async () => (await digestOfMemory(api)) !== before
+      await addFromMemory(api, definitions, backlog, this.leftOut)
+    } else if (this.#context.source.isLive)
+      this.leftOut.push({ kind: 'journal', name: JOURNAL_TOPIC, text: IN_MEMORY, losesMessages: true })
+  }
+
+  async #sourceApi() {
     const { source, options, signal } = this.#context
     const { sourceManagementUrl: url, ca } = options
-    if (url === undefined) return void (source.isLive && this.warnings.unshift(IN_MEMORY))
+    if (url === undefined) return undefined
     if (!source.isLive) throw new TabmqOptionError('sourceManagementUrl', 'works only with a running source')
     const api = new Api(apiAddressOf('sourceManagementUrl', url, ca === undefined ? {} : { ca }), signal)
     await api.logIn()
@@ -141,7 +165,9 @@ class RabbitmqStep {
         'sourceManagementUrl',
         'belongs to the RabbitMQ target. Source and target must be two servers',
       )
-    await addFromMemory(api, definitions, backlog, this.leftOut)
+    if (!api.may('administrator'))
+      throw new TabmqOptionError('sourceManagementUrl', 'needs the login of an administrator')
+    return api
   }
 
   /**
@@ -164,29 +190,40 @@ class RabbitmqStep {
     const renamed = await this.#renamed(vhosts.filter(isUsed))
     const named = target.address.vhost
     if (renamed) this.warnings.push(`The source's virtual host '${renamed.name}' becomes '${named}' on the target.`)
+    const { source, options } = this.#context
+    const context = { source, backlog, target, isDryRun: Boolean(options.dryRun) }
+    const hasProgress = async (/** @type {string} */ name) =>
+      (await (await target.connect(name))?.attempt((channel) => channel.checkQueue(RECORDS)))?.value
     const moves = []
     for (const vhost of vhosts) {
       if (!isUsed(vhost) && (renamed ? [named, '/'].includes(vhost.name) : vhost.name === '/' && named !== '/'))
         continue
       const name = vhost === renamed ? named : vhost.name
       const connection = await target.connect(name)
+      const { kind, path, tag } = vhostSetting(vhost, name)
+      target.settings.set(path, connection && name !== '/' ? { kind, name, path, tag } : undefined)
       const obstacle = connection ? undefined : obstacleTo(target, 'administrator')
       if (obstacle) {
         let count = 0
         for (const { id } of [...vhost.queues, ...vhost.exchanges]) count += id ? await countOf(id, backlog) : 0
         const text = `the user has no access to it on the target, so it stays behind with ${messagesText(count)}. Creating it ${obstacle}`
-        const losesMessages = count > 0 || vhost.queues.some(({ topic }) => topic)
-        this.leftOut.push({ kind: 'virtual host', name, text, losesMessages })
+        this.leftOut.push({ kind: 'virtual host', name, text, losesMessages: isUsed(vhost) })
         continue
       }
       this.#names.set(vhost.name, name)
       if (connection) this.items.push({ kind: 'virtual host', name, action: 'reuse', counts: {} })
       else await this.#vhosts.plan(vhostSetting(vhost, name), new Set())
-      if (!isUsed(vhost)) continue
+      if (!isUsed(vhost) && !(await hasProgress(name))) continue
       if (!connection && target.vhosts.has(name))
         this.missingPermissions.push({ on: 'rabbitmq', operation: 'access', resourceType: 'VirtualHost', name })
-      else moves.push(new VhostMove({ source: this.#context.source, backlog, target, vhost }, name, connection))
+      else moves.push(new VhostMove({ ...context, vhost }, name, connection))
     }
+    // The source may have deleted all that an earlier run has moved there.
+    if (![...this.#names.values()].includes(named) && (await hasProgress(named))) {
+      const vhost = { ...vhosts[0], name: named, exchanges: [], queues: [], bindings: [], policies: [] }
+      moves.push(new VhostMove({ ...context, vhost }, named, await target.connect(named)))
+    }
+    target.settings.set(pathOf('vhosts', named), undefined)
     return moves
   }
 
@@ -197,9 +234,9 @@ class RabbitmqStep {
     const users = new Set()
     for (const user of definitions.users) {
       const { name } = user
-      const why =
-        name === 'guest' ? 'its password is well known' : logins.includes(name) && 'the migration logs in with it'
+      const why = OWN_USERS.get(name) ?? (logins.includes(name) && 'the migration logs in with it')
       if (why) {
+        target.settings.set(userSetting(user).path, undefined)
         const text = `is neither created nor changed, nor are its permissions, because ${why}`
         this.leftOut.push({ kind: 'user', name, text, losesMessages: false })
         continue
@@ -210,8 +247,11 @@ class RabbitmqStep {
     for (const vhost of definitions.vhosts) {
       const name = this.#names.get(vhost.name)
       if (name === undefined) continue
-      for (const permission of vhost.permissions.filter(({ user }) => users.has(user)))
-        await this.#accounts.plan(permissionSetting(vhost, name, permission), done, !target.vhosts.has(name))
+      for (const permission of vhost.permissions) {
+        const setting = permissionSetting(vhost, name, permission)
+        if (users.has(permission.user)) await this.#accounts.plan(setting, done, !target.vhosts.has(name))
+        else target.settings.set(setting.path, undefined)
+      }
     }
     for (const setting of globalSettings(definitions)) await this.#accounts.plan(setting, done)
     return users
@@ -229,7 +269,7 @@ class RabbitmqStep {
         hasPlugin ??= !target.api || (await hasShovelPlugin(target.api))
         const text = setting ? 'the target lacks the plugin rabbitmq_shovel' : 'uses a virtual host that does not move'
         if (setting && hasPlugin) await this.#shovels.plan(setting, done, !target.vhosts.has(name))
-        else this.leftOut.push({ kind: 'shovel', name: nameIn(vhost, shovel.name), text, losesMessages: false })
+        else this.leftOut.push({ kind: 'shovel', name: nameIn(vhost, shovel.name), text, losesMessages: true })
       }
     }
   }

@@ -1,4 +1,5 @@
 // Which policies RabbitMQ takes, and what they will do to a queue during the copy.
+import { PolicyChooser } from '../../../queues.js'
 import { RECEIPTS, RECORDS } from './names.js'
 
 /** @typedef {import('./definitions.js').Policy} Policy */
@@ -7,24 +8,33 @@ import { RECEIPTS, RECORDS } from './names.js'
 const REFUSED_KEY = /^(ha-|federation-)/
 const LIMITING_KEYS = ['message-ttl', 'expires', 'max-length', 'max-length-bytes']
 
-/** @param {Policy} policy */
-export function withoutRefusedKeys(policy) {
-  const entries = Object.entries(policy.definition)
-  const definition = Object.fromEntries(entries.filter(([key]) => !REFUSED_KEY.test(key)))
-  // Such a key has kept the policy away from the other types of queues.
-  const appliesTo =
-    'ha-mode' in policy.definition && policy['apply-to'] === 'queues' ? 'classic_queues' : policy['apply-to']
+/** @param {Policy} policy @param {string[]} denied further keys that this target refuses */
+export function withoutRefusedKeys(policy, denied) {
+  const refused = Object.keys(policy.definition).filter((key) => REFUSED_KEY.test(key) || denied.includes(key))
+  const definition = Object.fromEntries(Object.entries(policy.definition).filter(([key]) => !refused.includes(key)))
+  // Such a key may have kept the policy away from the other types of queues.
+  const fitsQuorum = (/** @type {Policy['definition']} */ definition) =>
+    policiesOf([{ ...policy, pattern: '', definition }], [{ name: '', type: 'quorum' }])[0]
+  const isClassicOnly = policy['apply-to'] === 'queues' && fitsQuorum(definition) && !fitsQuorum(policy.definition)
+  const appliesTo = isClassicOnly ? 'classic_queues' : policy['apply-to']
   return {
     policy: Object.keys(definition).length > 0 ? { ...policy, 'apply-to': appliesTo, definition } : undefined,
-    refused: entries.map(([key]) => key).filter((key) => REFUSED_KEY.test(key)),
+    refused,
   }
 }
 
-/** The policy that a queue gets. @param {Policy[]} policies @param {{ name: string, type: string }} queue */
-export function policyOf(policies, { name, type }) {
-  const scopes = ['all', 'queues', type === 'stream' ? 'streams' : `${type}_queues`]
-  const matching = policies.filter((policy) => scopes.includes(policy['apply-to']) && fits(policy, name))
-  return matching.sort((one, other) => other.priority - one.priority).at(0)
+/**
+ * The policy that each queue gets. Of two with the same priority, the later one wins.
+ * @param {Policy[]} policies @param {{ name: string, type: string }[]} queues @param {string[]} [warnings]
+ */
+export function policiesOf(policies, queues, warnings = []) {
+  const chooser = new PolicyChooser()
+  for (const { name, pattern, 'apply-to': appliesTo, priority, definition } of policies)
+    if (!chooser.add(name, pattern, appliesTo, priority, Object.keys(definition)))
+      warnings.push(`The plan can't tell to which queues the target's policy '${name}' applies.`)
+  const chosen = queues.map(({ name, type }) => chooser.choose(name, type))
+  chooser.free()
+  return chosen.map((name) => policies.find((policy) => policy.name === name))
 }
 
 /**
@@ -37,25 +47,17 @@ export function limitsOf({ args }, policies) {
       (value) => value !== undefined,
     )
   const [ttl, expires, length, bytes] = LIMITING_KEYS.map((key) => Math.min(...values(key).map(Number)))
-  return { ttl, expires, length, bytes, hasMaxAge: values('max-age').length > 0 }
+  const deadLetters = { exchange: values('dead-letter-exchange')[0], key: values('dead-letter-routing-key')[0] }
+  return { ttl, expires, length, bytes, hasMaxAge: values('max-age').length > 0, deadLetters }
 }
 
 /** A policy that keeps these away from the migration's own queues, if they would limit them. @param {Policy[]} policies */
 export function shieldFrom(policies) {
   const limits = (/** @type {Policy} */ policy) => LIMITING_KEYS.some((key) => key in policy.definition)
-  const isNeeded = [RECORDS, RECEIPTS].some((name) => policyOf(policies.filter(limits), { name, type: 'classic' }))
-  if (!isNeeded) return undefined
+  const own = [RECORDS, RECEIPTS].map((name) => ({ name, type: 'classic' }))
+  if (!policiesOf(policies.filter(limits), own).some(Boolean)) return undefined
   const priority = policies.reduce((highest, policy) => Math.max(highest, policy.priority + 1), 1_000_000)
   // A policy must have a key, and this is the default.
   const definition = { overflow: 'drop-head' }
   return { name: 'tabmq.migrate', pattern: '^tabmq\\.migrate\\.', 'apply-to': 'queues', priority, definition }
-}
-
-/** A pattern that JavaScript can't read counts as matching. @param {Policy} policy @param {string} name */
-function fits({ pattern }, name) {
-  try {
-    return new RegExp(pattern).test(name)
-  } catch {
-    return true
-  }
 }

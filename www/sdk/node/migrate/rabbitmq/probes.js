@@ -1,5 +1,6 @@
-// Asks the target what it allows, with requests that can't change anything. They need no management API, and also work
+// Asks the target what it allows, with requests that leave nothing behind. They need no management API, and also work
 // with users from LDAP or OAuth.
+import { randomUUID } from 'node:crypto'
 import { ACCESS_REFUSED, PRECONDITION_FAILED } from './connection.js'
 import { EXCHANGE, NOWHERE } from './names.js'
 
@@ -40,6 +41,25 @@ export async function hasExchangeType(connection, { type, args }) {
     .attempt((channel) => channel.assertExchange(NOWHERE, type, invalid))
     .then(({ refusal }) => refusal?.text ?? '', String)
   return !/(unknown|invalid) exchange type/.test(reason)
+}
+
+/**
+ * False if the target refuses such a queue, which depends on its release and its configuration. RabbitMQ closes the
+ * connection over a deprecated feature, so this needs one of its own.
+ * @param {Connection} connection @param {string} type @param {boolean} durable @param {Record<string, unknown>} args
+ */
+export async function takesQueue(connection, type, durable, args) {
+  const name = `${EXCHANGE}.probe.${randomUUID()}`
+  const all = { ...args, 'x-queue-type': type, ...(type !== 'stream' && { 'x-expires': 60_000 }) }
+  try {
+    const { refusal } = await connection.attempt((channel) => channel.assertQueue(name, { durable, arguments: all }))
+    if (refusal) return refusal.code !== PRECONDITION_FAILED || /queue limit/.test(refusal.text)
+  } catch (error) {
+    if (/INTERNAL_ERROR/.test(error.message)) return false
+    throw error
+  }
+  await connection.ask((channel) => channel.deleteQueue(name))
+  return true
 }
 
 /** @param {Connection} connection @param {number} bytes @param {import('amqplib').Options.Publish} properties */

@@ -5,7 +5,8 @@ import { ACCESS_REFUSED, reasonOf } from './connection.js'
 import { EXCHANGE, NOWHERE, RECEIPTS, RECORDS } from './names.js'
 import { publishAll } from './publisher.js'
 
-const VERSION = 1
+/** Version 1 lacks `moved` and `repeated`. */
+const VERSION = 2
 /** The broker needs a moment to end the consumer of a process that was killed. */
 const LOCK_WAIT_MS = 3000
 /** The arguments keep a default queue type and a policy's dead-letter exchange away. */
@@ -23,23 +24,24 @@ const PERSISTENT = Buffer.from([0x10, 0, 2])
  * @typedef {Object} QueueState
  * @property {Record<string, number>} cursors by lane (see backlog.js), the position after the last copied message
  * @property {number} copied messages
- * @property {number} bytes of their bodies
- * @property {number} held the length of the target's queue at that time
+ * @property {number} [held] in version 1, the length of the target's queue at that time
+ * @property {number} repeated the messages that interruptions may have left twice in the target's queue
  * @property {{ receipts: number, places: [string, number][] } | undefined} [sending] the lane and the position of the
  *   messages that are published next, and the number of receipts before them
  * @property {{ queue: string, source: string, key: string }[] | undefined} [bound] temporary bindings
- * @property {{ id: string, positions: Record<string, number> } | undefined} [topic] the topic from which messages came,
- *   and how far the source's queue had read it
+ * @property {{ id: string } | undefined} [topic] the topic from which messages came
  * @property {boolean} [isShort] the target's queue has lost some of its messages, and nobody knows which
- * @property {boolean} [isFinished] a migration has ended with it, so applications may be using it
  *
- * @typedef {{ version: number, number: number, isFull: boolean, queues: Record<string, QueueState>, done: string[] }} Entry
+ * @typedef {{ version: number, number: number, isFull: boolean, queues: Record<string, QueueState>, done: string[],
+ *   moved?: Record<string, import('./leftovers.js').Moved> }} Entry
  * @typedef {{ entry: Entry, message: import('amqplib').Message }} Held
  */
 
 export class Progress {
   /** @type {Map<string, QueueState>} */ queues = new Map()
   /** The digests of the definitions that have moved. @type {Set<string>} */ done = new Set()
+  /** The definitions that a run has begun to move. @type {Map<string, import('./leftovers.js').Moved>} */ moved =
+    new Map()
   #connection
   #signal
   /** Also publishes the messages, so that none arrives after the lock is gone. @type {import('./connection.js').Channel | undefined} */
@@ -69,7 +71,7 @@ export class Progress {
     if (obstacle || !this.isEmpty) return obstacle
     const { refusal } = await connection.attempt((channel) => channel.checkExchange(EXCHANGE))
     if (refusal) return undefined
-    return `a migration has run here, but its progress in the queue '${RECORDS}' is gone. To copy all messages again, delete the exchange '${EXCHANGE}'`
+    return `a migration has run here, but its progress in the queue '${RECORDS}' is gone. To start over, delete the source's queues and the exchange '${EXCHANGE}' on the target`
   }
 
   /** Takes the lock if `read` had nothing to lock, and stores all that is known. */
@@ -77,7 +79,8 @@ export class Progress {
     const declare = (/** @type {string} */ name, more = {}) =>
       this.#connection.ask((channel) => channel.assertQueue(name, { arguments: { ...QUEUE_ARGUMENTS, ...more } }))
     if (!this.#channel) {
-      await declare(RECORDS, { 'x-consumer-timeout': WEEK_MS })
+      // RabbitMQ 4.3 has no consumer timeout for classic queues, and refuses the argument.
+      await declare(RECORDS, { 'x-consumer-timeout': WEEK_MS }).catch(() => declare(RECORDS))
       const obstacle = await this.#lock()
       if (obstacle || !this.isEmpty)
         throw new KafkaJSNonRetriableError(`Can't migrate to RabbitMQ: ${obstacle ?? 'another migration has just run'}`)
@@ -93,7 +96,12 @@ export class Progress {
   }
 
   async saveAll() {
-    await this.#write({ isFull: true, queues: Object.fromEntries(this.queues), done: [...this.done] })
+    await this.#write({
+      isFull: true,
+      queues: Object.fromEntries(this.queues),
+      done: [...this.done],
+      moved: Object.fromEntries(this.moved),
+    })
     const number = (this.#fullNumber = this.#number)
     await this.#until(() => this.#held.at(-1)?.entry.number === number)
     await this.#connection.wait(async () => {
@@ -168,10 +176,12 @@ export class Progress {
     if (entries.some(({ version }) => version > VERSION))
       return 'a newer tabmq has begun this migration. Use that version'
     const from = entries.findLastIndex(({ isFull }) => isFull)
-    if (entries.some(({ version }) => version !== VERSION) || (from < 0 && entries.length > 0))
+    if (entries.some(({ version }) => ![1, VERSION].includes(version)) || (from < 0 && entries.length > 0))
       return `the queue '${RECORDS}' has other messages than the complete progress of a migration`
-    for (const { number, isFull, queues, done } of entries.slice(from)) {
-      for (const [key, state] of Object.entries(queues)) this.queues.set(key, state)
+    for (const { number, isFull, queues, done, moved = {} } of entries.slice(from)) {
+      for (const [key, state] of Object.entries(queues))
+        this.queues.set(key, { ...state, repeated: state.repeated ?? Math.max(0, (state.held ?? 0) - state.copied) })
+      for (const [id, one] of Object.entries(moved)) this.moved.set(id, one)
       for (const digest of done) this.done.add(digest)
       this.#number = number
       if (isFull) this.#fullNumber = number
@@ -192,7 +202,12 @@ export class Progress {
 function entryOf(body) {
   const foreign = { version: 0, number: 0, isFull: false, queues: {}, done: [] }
   try {
-    return { ...foreign, ...JSON.parse(body.toString()) }
+    return {
+      ...foreign,
+      ...JSON.parse(body.toString(), (_, value) =>
+        value?.type === 'Buffer' && Array.isArray(value.data) ? Buffer.from(value) : value,
+      ),
+    }
   } catch {
     return foreign
   }

@@ -6,7 +6,8 @@ const CACHED_KEYS_MAX = 10_000
 
 /**
  * An exchange that the user may publish to, with all the bindings that it will have during the copy.
- * @typedef {{ type: string, bindings: Pick<import('./definitions.js').Binding, 'destination' | 'isToQueue' | 'key'>[] }} Routing
+ * @typedef {{ keys: import('../../../queues.js').BindingKeys | undefined,
+ *   bindings: Pick<import('./definitions.js').Binding, 'destination' | 'isToQueue' | 'key'>[] }} Routing
  * @typedef {Pick<import('./backlog.js').Message, 'exchange' | 'key' | 'hasMoreKeys'>} Envelope
  */
 
@@ -21,12 +22,13 @@ export function routerFor(queue, routingOf) {
   function reachesOnlyQueue({ exchange, hasMoreKeys }, key) {
     if (exchange === '') return key === queue && !hasMoreKeys
     if (!routings.has(exchange)) routings.set(exchange, routingOf(exchange))
-    const { type = '', bindings = [] } = routings.get(exchange) ?? {}
-    if (!['direct', 'topic', 'fanout'].includes(type) || key.includes('\ufffd')) return false
+    const { keys, bindings = [] } = routings.get(exchange) ?? {}
+    if (!keys || key.includes('\ufffd')) return false
+    const matching = new Set(keys.matching(Buffer.from(key)))
     let isReached = false
     for (const binding of bindings) {
       const isOwn = binding.isToQueue && binding.destination === queue
-      const matches = type === 'fanout' || (type === 'direct' ? binding.key === key : matchesTopic(binding.key, key))
+      const matches = matching.has(binding.key)
       if (!isOwn && (matches || hasMoreKeys)) return false
       isReached ||= matches
     }
@@ -39,20 +41,4 @@ export function routerFor(queue, routingOf) {
     if (!known.has(name)) known.set(name, reachesOnlyQueue(message, key))
     return known.get(name) ? message.exchange : EXCHANGE
   }
-}
-
-/** @param {string} pattern @param {string} key */
-export function matchesTopic(pattern, key) {
-  const wordsOf = (/** @type {string} */ text) => (text === '' ? [] : text.split('.'))
-  const words = wordsOf(key)
-  // For each number of words, whether the pattern so far matches that many.
-  let matched = Array.from({ length: words.length + 1 }, (_, count) => count === 0)
-  for (const step of wordsOf(pattern)) {
-    const first = matched.indexOf(true)
-    if (first < 0) return false
-    matched = matched.map((_, count, before) =>
-      step === '#' ? count >= first : count > 0 && before[count - 1] && (step === '*' || step === words[count - 1]),
-    )
-  }
-  return matched[words.length]
 }

@@ -1,14 +1,15 @@
 // What a running queue server has only in memory: transient messages, and queues and exchanges that are not durable. Its
 // management API shows them without delivering anything.
-import { TabmqOptionError } from '../../../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError } from '../../../base/index.js'
 import { pathOf } from './api.js'
 import { messagesText } from './contents.js'
-import { bindingOfJson, fromJson, nameIn } from './definitions.js'
+import { bindingOfJson, digestOf, fromJson, nameIn } from './definitions.js'
 
 /** The ids of one request. */
 const READ_COUNT = 500
 
 /**
+ * @typedef {Pick<import('./api.js').Api, 'get' | 'call'> & { isOwn?: boolean }} SourceApi
  * @typedef {{ vhost: string, arguments: Record<string, unknown> }} Listed
  * @typedef {Listed & Omit<import('./definitions.js').QueueFields, 'id'> & { exclusive: boolean, messages: number,
  *   kafka_only?: boolean }} ListedQueue
@@ -16,38 +17,71 @@ const READ_COUNT = 500
  *   `ready`: the first id and the length of each run
  */
 
+/** The API of a queue server that this process has opened. @param {Pick<import('../../../amqp.js').Queues, 'api'>} queues @returns {SourceApi} */
+export function ownApi(queues) {
+  /** @template T @param {'GET' | 'PUT' | 'POST'} method @param {string} path @param {object} [given] */
+  async function ask(method, path, given) {
+    const { status, body } = await queues.api(method, `/api/${path}`, given)
+    if (status === 404 && method === 'GET') return undefined
+    if (status >= 300) throw new KafkaJSNonRetriableError(`The source answers ${method} /api/${path} with ${status}`)
+    return /** @type {T} */ (body)
+  }
+  return {
+    isOwn: true,
+    get: (path) => ask('GET', path),
+    call: async (...request) => JSON.stringify(await ask(...request)),
+  }
+}
+
+/** Changes whenever a queue gains or loses a message. @param {SourceApi} api */
+export async function digestOfMemory(api) {
+  /** @type {ListedQueue[]} */ const queues = (await api.get('queues?disable_stats=true')) ?? []
+  let digest = ''
+  for (const { vhost, name } of queues.filter(({ type }) => type !== 'stream')) {
+    /** @type {Ids | undefined} */ const ids = await api.get(pathOf('tabmq', 'queues', vhost, name, 'ids'))
+    digest = digestOf(
+      digest,
+      vhost,
+      name,
+      ids?.ready_count,
+      ids?.ready,
+      ids?.unacked.map(([id]) => id),
+    )
+  }
+  return digest
+}
+
 /**
  * Adds them to the definitions and the backlog.
- * @param {import('./api.js').Api} api @param {import('./definitions.js').Definitions} definitions
+ * @param {SourceApi} api @param {import('./definitions.js').Definitions} definitions
  * @param {import('./backlog.js').Backlog} backlog @param {import('../../../migrate/step.js').Omission[]} leftOut
  */
 export async function addFromMemory(api, definitions, backlog, leftOut) {
-  if (!api.may('administrator'))
-    throw new TabmqOptionError('sourceManagementUrl', 'needs the login of an administrator')
   let lastId = 0
   for (const vhost of definitions.vhosts) {
     /** @type {ListedQueue[] | undefined} */ const all = await api.get(
       `${pathOf('queues', vhost.name)}?disable_stats=true`,
     )
-    const listed = all?.filter((queue) => !queue.kafka_only)
+    const listed = all?.filter((queue) => !queue.kafka_only) ?? []
     const stored = new Map(vhost.queues.map((queue) => [queue.name, queue]))
     const names = new Set(all?.map(({ name }) => name))
     // Other queues may have gone by themselves since the journal was read.
     const lasting = vhost.queues.filter((queue) => !queue.auto_delete && !queue.is_of_shovel && queue.type !== 'stream')
-    if (
-      !listed ||
-      listed.some(({ name, durable }) => durable && !stored.has(name)) ||
-      lasting.some(({ name }) => !names.has(name))
-    )
+    const isNew = (/** @type {ListedQueue} */ { name, durable, exclusive }) =>
+      durable && !exclusive && !stored.has(name)
+    if (!api.isOwn && (!all || listed.some(isNew) || lasting.some(({ name }) => !names.has(name))))
       throw new TabmqOptionError(
         'sourceManagementUrl',
         'has other queues than the source. Is it that of another server?',
       )
-    for (const one of listed.filter(({ type }) => type !== 'stream')) {
+    for (const one of listed.filter((queue) => queue.type !== 'stream' && !isNew(queue))) {
       const leaveOut = (/** @type {string} */ text, /** @type {boolean} */ losesMessages) =>
         leftOut.push({ kind: 'queue', name: nameIn(vhost, one.name), text, losesMessages })
       if (one.exclusive) {
-        leaveOut(`is exclusive, and ends with its connection, which drops ${messagesText(one.messages)}`, false)
+        leaveOut(
+          `is exclusive, and ends with its connection, which drops ${messagesText(one.messages)}`,
+          one.messages > 0,
+        )
         continue
       }
       // The ids of the journal's queues come from the clock, and are far larger.
@@ -60,7 +94,7 @@ export async function addFromMemory(api, definitions, backlog, leftOut) {
   }
 }
 
-/** @param {import('./api.js').Api} api @param {import('./definitions.js').Vhost} vhost */
+/** @param {SourceApi} api @param {import('./definitions.js').Vhost} vhost */
 async function addRouting(api, vhost) {
   /** @type {{ exchanges: (Listed & import('./definitions.js').ExchangeFields)[], bindings: (Listed & import('./definitions.js').BindingFields)[] } | undefined} */
   const listed = await api.get(pathOf('definitions', vhost.name))
@@ -76,7 +110,7 @@ async function addRouting(api, vhost) {
 
 /**
  * Resolves with the number of messages whose ids the server has not listed.
- * @param {import('./api.js').Api} api @param {string} path @param {number} queue @param {import('./backlog.js').Backlog} backlog
+ * @param {SourceApi} api @param {string} path @param {number} queue @param {import('./backlog.js').Backlog} backlog
  */
 async function addMessages(api, path, queue, backlog) {
   /** @type {Ids | undefined} */ const listed = await api.get(`${path}/ids`)

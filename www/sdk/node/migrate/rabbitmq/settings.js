@@ -18,8 +18,7 @@ const URI = /^amqps?:\/\/(?:([^:@/]*)(?::[^@/]*)?@)?([^/?]*)(?:\/([^?]*))?/i
  * @property {(existing: Json) => string[]} differences the fields that differ
  * @property {boolean} [mayVanish] it deletes itself
  *
- * @typedef {{ api?: import('./api.js').Api | undefined, absence?: string | undefined,
- *   findings: import('./target.js').Findings }} Context
+ * @typedef {Pick<import('./target.js').Target, 'api' | 'absence' | 'findings' | 'settings'>} Context
  */
 
 /** @param {Json} body @returns {Setting['differences']} */
@@ -139,17 +138,19 @@ export class Settings {
   }
 
   /**
-   * Adds one to the plan. One that an earlier run has moved is left as it is, even if it was changed or deleted since.
+   * Adds one to the plan.
    * @param {Setting} setting @param {Set<string>} done @param {boolean} [isNew] its virtual host does not exist yet
    */
   async plan(setting, done, isNew = false) {
-    const { api, findings } = this.#context
+    const { api, findings, settings } = this.#context
     const { kind, name, path, body, tag } = setting
     const list = (/** @type {'create' | 'reuse' | 'none'} */ action) =>
       void findings.items.push({ kind, name, action, counts: {} })
-    if (done.has(digestOf(path, body))) return list('none')
     const text = obstacleTo(this.#context, tag)
-    if (text) return void findings.leftOut.push({ kind, name, text, losesMessages: false })
+    settings.set(path, text ? undefined : { kind, name, path, tag })
+    if (text) return void findings.leftOut.push({ kind, name, text, losesMessages: true })
+    const isDone = done.has(digestOf(path, body))
+    if (isDone && setting.mayVanish) return list('none')
     /** @type {Json | undefined} */ const existing = isNew ? undefined : await api?.get(path)
     const differences = existing ? setting.differences(existing) : []
     if (differences.length > 0) {
@@ -157,7 +158,7 @@ export class Settings {
       return void findings.conflicts.push({ kind, name, text })
     }
     this.#pending.push(setting)
-    list(existing ? 'reuse' : 'create')
+    list(existing ? (isDone ? 'none' : 'reuse') : 'create')
   }
 
   async apply() {

@@ -3,7 +3,7 @@ import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { shown } from './address.js'
 import { findApi } from './api.js'
 import { Connection } from './connection.js'
-import { bodyLimitBelow, hasExchangeType, mayImpersonate } from './probes.js'
+import { bodyLimitBelow, hasExchangeType, mayImpersonate, takesQueue } from './probes.js'
 import { HEADER_FRAME_BYTES } from './publisher.js'
 
 const STANDARD_TYPES = ['direct', 'fanout', 'topic', 'headers']
@@ -15,12 +15,16 @@ export class Target {
   /** Why there is no API. @type {string | undefined} */ absence
   /** Those that the API lists. @type {Map<string, { default_queue_type?: string }>} */ vhosts = new Map()
   /** The only `user_id` that the broker accepts, if it checks them. @type {string | undefined} */ onlyUser
+  /** By path, all settings of the source, with a value for those that move. @type {Map<string, import('./leftovers.js').Moved | undefined>} */
+  settings = new Map()
   /** The largest body that is known to be accepted. */ #acceptedBytes = 0
   #bodyBytesMax = Infinity
   /** @type {Map<string, Connection>} */ #connections = new Map()
   /** The virtual host for probes. @type {string} */ #home
   /** @type {Connection} */ #homeConnection
-  /** @type {Map<string, boolean>} */ #types = new Map(STANDARD_TYPES.map((type) => [type, true]))
+  /** Those of the probes. @type {Map<string, boolean>} */ #answers = new Map(
+    STANDARD_TYPES.map((type) => [type, true]),
+  )
   #watchers
 
   /** @param {import('./address.js').Address} address @param {Findings} findings @param {import('./connection.js').Watchers} watchers */
@@ -71,12 +75,23 @@ export class Target {
   /** @param {import('./definitions.js').Exchange} exchange */
   async hasTypeOf(exchange) {
     const name = String([exchange.type, exchange.args.plain['x-delayed-type'] ?? []].flat())
-    if (!this.#types.has(name)) {
+    return this.#probe(name, (connection) => hasExchangeType(connection, exchange))
+  }
+
+  /** @param {string} type @param {boolean} durable @param {Record<string, unknown>} args */
+  takesQueue(type, durable, args) {
+    return this.#probe(JSON.stringify([type, durable, args]), (connection) =>
+      takesQueue(connection, type, durable, args),
+    )
+  }
+
+  /** @param {string} question @param {(connection: Connection) => Promise<boolean>} ask may lose its connection */
+  async #probe(question, ask) {
+    if (!this.#answers.has(question)) {
       const connection = await Connection.open(this.address, this.#home, this.#watchers)
-      if (connection)
-        this.#types.set(name, await hasExchangeType(connection, exchange).finally(() => connection.close()))
+      if (connection) this.#answers.set(question, await ask(connection).finally(() => connection.close()))
     }
-    return this.#types.get(name) ?? true
+    return this.#answers.get(question) ?? true
   }
 
   /** Finds out whether bodies of this size are accepted. False if `takes` has changed by that. @param {number} bytes */

@@ -1,4 +1,5 @@
 // The exchanges, queues and bindings of one virtual host. They are compared and declared over AMQP.
+import { BindingKeys } from '../../../queues.js'
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { pathOf } from './api.js'
 import { ACCESS_REFUSED, NOT_FOUND, PRECONDITION_FAILED } from './connection.js'
@@ -15,8 +16,6 @@ import { isPermitted } from './probes.js'
 
 const digestOfExchange = (/** @type {Exchange} */ { name, type, durable, auto_delete: autoDelete, internal, args }) =>
   digestOf('exchange', name, type, durable, autoDelete, internal, args.plain)
-const digestOfQueue = (/** @type {Queue} */ { name, type, durable, auto_delete: autoDelete, args }) =>
-  digestOf('queue', name, type, durable, autoDelete, args.plain)
 const endsOf = (/** @type {Omit<Binding, 'args'>} */ { source, destination, isToQueue, key }) =>
   JSON.stringify([source, destination, isToQueue, key])
 const digestOfBinding = (/** @type {Binding} */ binding) => digestOf(endsOf(binding), binding.args.plain)
@@ -24,13 +23,17 @@ const digestOfBinding = (/** @type {Binding} */ binding) => digestOf(endsOf(bind
 export class Topology {
   /** Undefined until a new virtual host is made. @type {Connection | undefined} */ connection
   /** What the progress gets at the end. @type {string[]} */ digests = []
+  /** The source's definitions, for the progress. @type {Map<string, import('./leftovers.js').Moved>} */ moved =
+    new Map()
   #target
   #vhost
   #name
   /** Those that the target will have. @type {Map<string, Exchange>} */ #exchanges = new Map()
   /** @type {Exchange[]} */ #newExchanges = []
-  /** By name, and whether each is still to be declared. @type {Map<string, { queue: Queue, isNew: boolean }>} */
-  #queues = new Map()
+  /** @type {Map<string, Queue>} */ #queues = new Map()
+  /** @type {Binding[]} */ #bindings = []
+  /** Those that have moved, and that the source has removed since. @type {Binding[]} */ #oldBindings = []
+  /** @type {Map<string, BindingKeys | undefined>} */ #keys = new Map()
   /** @type {Binding[]} */ #newBindings = []
   /** By source. @type {Map<string, Binding[]>} */ #newBySource = new Map()
   /** The target's bindings, for the exchanges of which they are known. @type {Map<string, Binding[]>} */ #existing =
@@ -75,12 +78,11 @@ export class Topology {
       const { name, args } = exchange
       const exists = Boolean(this.connection && (isBuiltIn(name) || (await this.#exchangeExists(name))))
       if (!exists) this.#existing.set(name, [])
-      const isDone = done.has(digestOfExchange(exchange))
-      if (exists || !isDone) this.#exchanges.set(name, exchange)
+      this.#exchanges.set(name, exchange)
       if (isBuiltIn(name)) continue
-      const action = isDone ? 'none' : exists ? 'reuse' : 'create'
+      this.moved.set(`exchange ${name}`, { kind: 'exchange', name })
+      const action = exists ? (done.has(digestOfExchange(exchange)) ? 'none' : 'reuse') : 'create'
       this.#target.findings.items.push({ kind: 'exchange', name: nameIn(this.#vhost, name), action, counts: {} })
-      if (isDone) continue
       this.digests.push(digestOfExchange(exchange))
       if (!exists) {
         this.#newExchanges.push(exchange)
@@ -94,23 +96,49 @@ export class Topology {
     }
   }
 
-  /**
-   * Resolves with the queue's counts on the target, if it exists.
-   * @param {Queue} queue @param {Set<string>} done
-   */
-  async planQueue(queue, done) {
-    const found = await this.connection?.attempt((channel) => channel.checkQueue(queue.name))
-    const isDone = done.has(digestOfQueue(queue))
-    this.#queues.set(queue.name, { queue, isNew: !found?.value && !isDone })
-    if (!isDone) this.digests.push(digestOfQueue(queue))
-    if (found?.refusal && found.refusal.code !== NOT_FOUND) this.conflict('queue', queue.name, found.refusal.text)
-    else if (found?.value && !isDone) this.#compared('queue', queue.name, await this.#declareQueue(queue))
-    else if (!isDone) await this.#needToDeclare('Queue', queue.name, queue.args.plain['x-dead-letter-exchange'])
-    return { counts: found?.value, isDone }
+  /** @param {Exchange} exchange */
+  isNew(exchange) {
+    return this.#newExchanges.includes(exchange)
   }
 
-  /** @param {Binding[]} bindings @param {Set<string>} done @param {{ queue: string, source: string, key: string }[]} temporary */
-  async planBindings(bindings, done, temporary) {
+  /** Resolves with the queue's counts on the target, if it exists. @param {Queue} queue */
+  async planQueue(queue) {
+    const { name } = queue
+    const found = await this.connection?.attempt((channel) => channel.checkQueue(name))
+    this.#queues.set(name, queue)
+    this.moved.set(`queue ${name}`, { kind: 'queue', name })
+    if (found?.refusal && found.refusal.code !== NOT_FOUND) this.conflict('queue', name, found.refusal.text)
+    else if (found?.value) this.#compared('queue', name, await this.#declareQueue(queue))
+    else await this.#needToDeclare('Queue', name, queue.args.plain['x-dead-letter-exchange'])
+    return found?.value
+  }
+
+  /** @param {Queue} queue that exists on the target, where it may have got the default type */
+  async isClassic(queue) {
+    const args = { ...queue.args, plain: { 'x-queue-type': 'classic' } }
+    return queue.type === 'classic' && !(await this.#declareQueue({ ...queue, args }))
+  }
+
+  /** Reports if the virtual host's `max-queues` leaves no room for the planned queues. @param {string[]} more */
+  async planQueueLimit(more) {
+    const api = this.connection && this.#target.api
+    /** @type {{ value: Record<string, number> }[] | undefined} */
+    const limits = await api?.list(pathOf('vhost-limits', this.#name))
+    const limit = limits?.[0]?.value['max-queues'] ?? -1
+    if (limit < 0) return
+    /** @type {{ name: string }[]} */
+    const listed = (await api?.list(`${pathOf('queues', this.#name)}?disable_stats=true`)) ?? []
+    const { size } = new Set([...listed.map(({ name }) => name), ...this.#queues.keys(), ...more])
+    const text = `needs room for ${size} queues during the migration, but its limit max-queues is ${limit}. Raise it`
+    if (size > limit) this.#target.findings.conflicts.push({ kind: 'virtual host', name: this.#name, text })
+  }
+
+  /**
+   * Without the management API, all of them are made again, which does not change those that exist.
+   * @param {Binding[]} bindings @param {Set<string>} done @param {{ queue: string, source: string, key: string }[]} temporary
+   * @param {Binding[]} earlier that other runs have moved
+   */
+  async planBindings(bindings, done, temporary, earlier) {
     const listed = await this.#listBindings()
     const leftOver = new Set(
       temporary.map(({ queue, ...rest }) => endsOf({ ...rest, destination: queue, isToQueue: true })),
@@ -119,18 +147,36 @@ export class Topology {
     if (lasting) for (const name of this.#exchanges.keys()) this.#existing.set(name, [])
     for (const binding of lasting ?? []) this.#existing.get(binding.source)?.push(binding)
     const present = new Set(lasting?.map(digestOfBinding))
-    const open = bindings.filter((binding) => !done.has(digestOfBinding(binding)))
-    for (const binding of open) {
+    this.#bindings = bindings
+    for (const binding of bindings) {
       this.digests.push(digestOfBinding(binding))
+      this.moved.set(digestOfBinding(binding), { kind: 'binding', name: binding.source, binding })
       if (present.has(digestOfBinding(binding))) continue
       this.#newBindings.push(binding)
       if (!this.#newBySource.get(binding.source)?.push(binding)) this.#newBySource.set(binding.source, [binding])
+    }
+    this.#oldBindings = earlier.filter((binding) => this.#isSurplus(binding))
+    const removed = new Set(this.#oldBindings.map(digestOfBinding))
+    for (const binding of lasting ?? [])
+      if (this.#isSurplus(binding) && !removed.has(digestOfBinding(binding)))
+        this.conflict(
+          'binding',
+          binding.source,
+          `leads to '${binding.destination}' with the key '${binding.key}' only on the target. Remove it there, or add it to the source`,
+        )
+    for (const { source, destination, key } of this.#oldBindings)
+      this.#target.findings.warnings.push(
+        `The binding from '${nameIn(this.#vhost, source)}' to '${destination}' with the key '${key}' is removed, as on the source.`,
+      )
+    for (const binding of [...this.#newBindings, ...this.#oldBindings]) {
       await this.need('write', binding.isToQueue ? 'Queue' : 'Exchange', binding.destination)
       await this.need('read', 'Exchange', binding.source)
     }
-    const action = open.length === 0 ? 'none' : this.#newBindings.length === 0 ? 'reuse' : 'create'
-    const counts = { bindings: this.#newBindings.length }
-    if (bindings.length > 0) this.#target.findings.items.push({ kind: 'bindings', name: this.#name, action, counts })
+    const open = bindings.filter((binding) => !done.has(digestOfBinding(binding)))
+    const counts = { bindings: (listed ? this.#newBindings : open).length }
+    const action = counts.bindings > 0 ? 'create' : removed.size > 0 ? 'resume' : open.length > 0 ? 'reuse' : 'none'
+    if (bindings.length + removed.size > 0)
+      this.#target.findings.items.push({ kind: 'bindings', name: this.#name, action, counts })
     for (const name of this.#existing.keys()) await this.may('write', name)
   }
 
@@ -142,7 +188,11 @@ export class Topology {
     const [exchange, existing] = [this.#exchanges.get(name), this.#existing.get(name)]
     if (!exchange || !existing || exchange.internal || this.#permitted.get(`write ${name}`) === false) return undefined
     const added = isBound ? (this.#newBySource.get(name) ?? []) : this.temporaryBindings(name, queue)
-    return { type: exchange.type, bindings: [...existing, ...added] }
+    if (!this.#keys.has(name)) {
+      const keys = [...existing, ...(this.#newBySource.get(name) ?? [])].map(({ key }) => key)
+      this.#keys.set(name, BindingKeys.of(exchange.type, keys))
+    }
+    return { keys: this.#keys.get(name), bindings: [...existing, ...added] }
   }
 
   /** A queue's own bindings, which it has while it is filled. @param {string} source @param {string} queue */
@@ -166,24 +216,34 @@ export class Topology {
 
   /** Declares the remaining queues, and all bindings. */
   async bind() {
-    for (const { queue, isNew } of this.#queues.values()) if (isNew) await this.ensureQueue(queue)
+    for (const queue of this.#queues.values()) await this.ensureQueue(queue)
     for (const { source, destination, isToQueue, key, args } of this.#newBindings)
       await this.#open.ask((channel) =>
         channel[isToQueue ? 'bindQueue' : 'bindExchange'](destination, source, key, args.typed),
       )
   }
 
+  /** Last, because the routes of the messages were planned with these bindings. */
+  async unbind() {
+    for (const { source, destination, isToQueue, key, args } of this.#oldBindings)
+      await this.#open.ask((channel) =>
+        channel[isToQueue ? 'unbindQueue' : 'unbindExchange'](destination, source, key, args.typed),
+      )
+  }
+
   /** @param {(queue: string) => boolean} mayExpire */
   async verify(mayExpire) {
-    const missing = (/** @type {string} */ what) => new KafkaJSNonRetriableError(`The ${what} is missing on the target`)
-    for (const { name } of this.#newExchanges)
-      if (!(await this.#exchangeExists(name))) throw missing(`exchange '${nameIn(this.#vhost, name)}'`)
-    for (const [name, { isNew }] of this.#queues)
-      if (isNew && !mayExpire(name) && (await this.#open.attempt((channel) => channel.checkQueue(name))).refusal)
+    const missing = (/** @type {string} */ what) =>
+      new KafkaJSNonRetriableError(`The ${what} is missing on the target. Run this again.`)
+    for (const name of this.#exchanges.keys())
+      if (!isBuiltIn(name) && !(await this.#exchangeExists(name)))
+        throw missing(`exchange '${nameIn(this.#vhost, name)}'`)
+    for (const name of this.#queues.keys())
+      if (!mayExpire(name) && (await this.#open.attempt((channel) => channel.checkQueue(name))).refusal)
         throw missing(`queue '${nameIn(this.#vhost, name)}'`)
     const listed = await this.#listBindings()
     const present = new Set(listed?.map(endsOf))
-    for (const binding of listed ? this.#newBindings : [])
+    for (const binding of listed ? this.#bindings : [])
       if (!present.has(endsOf(binding)) && !mayExpire(binding.destination))
         throw missing(`binding from '${nameIn(this.#vhost, binding.source)}' to '${binding.destination}'`)
   }
@@ -191,6 +251,13 @@ export class Topology {
   /** @param {string} kind @param {string} name @param {string} text */
   conflict(kind, name, text) {
     this.#target.findings.conflicts.push({ kind, name: nameIn(this.#vhost, name), text })
+  }
+
+  /** True if the source has both its ends, but not this binding. @param {Binding} binding */
+  #isSurplus(binding) {
+    const { source, destination, isToQueue } = binding
+    const hasEnds = this.#exchanges.has(source) && (isToQueue ? this.#queues : this.#exchanges).has(destination)
+    return hasEnds && source !== '' && !this.moved.has(digestOfBinding(binding))
   }
 
   get #open() {
@@ -247,7 +314,8 @@ export class Topology {
     if (refusal?.code === ACCESS_REFUSED) {
       const text = `The ${kind} '${nameIn(this.#vhost, name)}' is used as it is on the target. Comparing it needs the permission to configure it.`
       this.#target.findings.warnings.push(text)
-    } else if (refusal) this.conflict(kind, name, `exists on the target, and differs: ${refusal.text}`)
+    } else if (refusal)
+      this.conflict(kind, name, `exists on the target, and differs: ${refusal.text}. Delete it on one side`)
     return !refusal
   }
 

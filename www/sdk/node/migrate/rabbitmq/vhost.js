@@ -7,17 +7,19 @@
 // 4. The messages that expire or are delayed, which need those to be routed on.
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { pathOf } from './api.js'
+import { receiversIn } from './comparison.js'
 import { countOf, messagesText } from './contents.js'
-import { isBuiltIn, nameIn } from './definitions.js'
+import { digestOf, isBuiltIn, nameIn } from './definitions.js'
+import { planLeftovers } from './leftovers.js'
 import { EXCHANGE, NOWHERE, RECEIPTS, RECORDS } from './names.js'
-import { limitsOf, policyOf, shieldFrom, withoutRefusedKeys } from './policies.js'
+import { limitsOf, policiesOf, shieldFrom, withoutRefusedKeys } from './policies.js'
 import { Progress } from './progress.js'
 import { DelayedMove, QueueMove, unbind } from './queue.js'
 import { Settings, obstacleTo, policySetting } from './settings.js'
 import { Topology } from './topology.js'
 
-/** In the progress from step 4 on. */
-const MAKES_DEAD_LETTERS = 'dead letters'
+/** The arguments that only some releases of RabbitMQ accept. None of them decides which messages a queue keeps. */
+const DOUBTFUL = /^x-(queue-(mode|version|\w+-locator)|consumer-.*timeout|delayed-retry-.*)$/
 const JMS_SCHEDULER = 'ActiveMQ.Scheduler'
 const CLASSIC_ONLY = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator']
 
@@ -32,6 +34,7 @@ export class VhostMove {
   /** @type {Progress | undefined} */ #progress
   /** @type {(QueueMove | DelayedMove)[]} */ #moves = []
   /** The queues with `x-expires`. @type {Set<string>} */ #expiring = new Set()
+  /** The queues that may get released messages, as the plan names them. @type {Set<string>} */ #receivers = new Set()
   /** Of an interrupted run. @type {NonNullable<import('./progress.js').QueueState['bound']>} */ #leftBound = []
 
   /**
@@ -51,11 +54,6 @@ export class VhostMove {
     return this.#moves.reduce((sum, { count }) => sum + count, 0)
   }
 
-  get hasWork() {
-    const isOpen = this.#moves.some(({ state }) => !state.isFinished) || this.#leftBound.length > 0
-    return isOpen || this.count + this.#context.topology.digests.length + this.#policies.digests.length > 0
-  }
-
   async plan() {
     const { target, topology, vhost } = this.#context
     if (!(await this.#readProgress())) return
@@ -65,21 +63,27 @@ export class VhostMove {
     await topology.planExchanges(exchanges, this.done)
     const { moved, theirs, operator } = await this.#planPolicies()
     /** @type {Awaited<ReturnType<Topology['planQueue']>>[]} */ const found = []
-    for (const queue of queues) found.push(await topology.planQueue(queue, this.done))
-    await topology.planBindings(bindings, this.done, this.#leftBound)
+    for (const queue of queues) found.push(await topology.planQueue(queue))
+    await topology.planQueueLimit([RECORDS, RECEIPTS])
+    const earlier = [...(this.#progress?.moved.values() ?? [])].flatMap(({ binding }) => binding ?? [])
+    await topology.planBindings(bindings, this.done, this.#leftBound, earlier)
+    const { warnings } = target.findings
+    const typed = queues.map((queue) => ({ name: queue.name, type: this.#typeOnTarget(queue) }))
+    const [chosen, imposed] = [[...moved.values(), ...theirs], operator].map((all) => policiesOf(all, typed, warnings))
+    const deadLetters = []
     for (const [at, queue] of queues.entries()) {
-      const [own, other] = [moved.get(queue.policy ?? ''), policyOf(theirs, queue)]
-      const isOutranked = other && !(own && own.priority > other.priority)
-      if (isOutranked && !found[at].isDone)
-        target.findings.warnings.push(
-          `The target's policy '${other.name}' applies to the queue '${nameIn(vhost, queue.name)}'.`,
-        )
-      const limits = limitsOf(queue, [isOutranked ? other : own, policyOf(operator, queue)])
+      const own = vhost.policies.find(({ name }) => name === queue.policy)
+      const applied = [chosen[at], imposed[at]]
+      for (const policy of applied)
+        if (policy && policy !== moved.get(queue.policy ?? ''))
+          warnings.push(`The target's policy '${policy.name}' applies to the queue '${nameIn(vhost, queue.name)}'.`)
+      const limits = limitsOf(queue, applied)
+      deadLetters.push(limits.deadLetters)
       if (limits.expires < Infinity) this.#expiring.add(queue.name)
-      const move = new QueueMove(this.#context, queue, limits)
-      const { expiring } = await move.plan(stored.get(move.key), found[at], this.done.has(MAKES_DEAD_LETTERS))
+      const move = new QueueMove(this.#context, queue, limits, limitsOf(queue, [own]))
+      const { expiring } = await move.plan(stored.get(move.key), found[at])
       this.#moves.push(move)
-      const lost = own ? undefined : vhost.policies.find(({ name }) => name === queue.policy)
+      const lost = moved.has(queue.policy ?? '') ? undefined : own
       if (
         expiring > 0 &&
         lost &&
@@ -95,10 +99,17 @@ export class VhostMove {
     }
     for (const exchange of exchanges.filter(({ id }) => id)) {
       const move = new DelayedMove(this.#context, exchange)
-      await move.plan(stored.get(move.key))
+      await move.plan(topology.isNew(exchange) ? undefined : stored.get(move.key))
       this.#moves.push(move)
     }
-    this.#warnOfDefaultType(queues.filter((_, at) => !found[at].counts && !found[at].isDone))
+    this.#receivers = new Set(receiversIn(vhost, deadLetters).map(({ name }) => nameIn(vhost, name)))
+    for (const move of this.#moves) await move.compare(this.#releasedTo(move))
+    this.#warnOfDefaultType(queues.filter((_, at) => !found[at]))
+  }
+
+  /** Call it when all settings are planned. */
+  async planLeftovers() {
+    if (this.#progress) await planLeftovers(this.#progress.moved, this.#context)
   }
 
   /** Takes the lock, and undoes what an interrupted run has left. */
@@ -114,9 +125,8 @@ export class VhostMove {
     const progress = (this.#progress ??= new Progress(connection, target.signal))
     await progress.begin()
     await unbind(connection, this.#leftBound)
-    for (const move of this.#moves) progress.queues.set(move.key, move.state)
-    for (const [key, state] of progress.queues)
-      progress.queues.set(key, { ...state, bound: undefined, sending: undefined })
+    progress.queues = new Map(this.#moves.map(({ key, state }) => [key, { ...state, bound: undefined }]))
+    for (const [id, one] of [...topology.moved, ...target.settings]) if (one) progress.moved.set(id, one)
     await progress.saveAll()
     await connection.ask((channel) => channel.assertExchange(EXCHANGE, 'fanout'))
   }
@@ -132,12 +142,12 @@ export class VhostMove {
     await copyAll(false)
     await this.#policies.apply()
     await this.#context.topology.bind()
-    if (this.#moves.some(({ isLate, count }) => isLate && count > 0)) await this.remember([MAKES_DEAD_LETTERS])
     await copyAll(true)
+    await this.#context.topology.unbind()
   }
 
   async verifyMessages() {
-    for (const move of this.#moves) await move.verify(this.#session)
+    for (const move of this.#moves) await move.verify(this.#session, () => this.#releasedTo(move))
   }
 
   async verifyDefinitions() {
@@ -148,8 +158,9 @@ export class VhostMove {
   /** From now on, applications may use what has moved. @param {string[]} digests of other definitions that have moved */
   async finish(digests) {
     const { progress } = this.#session
-    for (const { key, state } of this.#moves) progress.queues.set(key, { ...state, bound: undefined, isFinished: true })
-    progress.done.delete(MAKES_DEAD_LETTERS)
+    for (const { key, state } of this.#moves) progress.queues.set(key, { ...state, bound: undefined })
+    for (const [id, { binding }] of progress.moved)
+      if (binding && !this.#context.topology.moved.has(id)) progress.moved.delete(id)
     await progress.deleteReceipts()
     await this.remember([...digests, ...this.#context.topology.digests, ...this.#policies.digests])
   }
@@ -159,6 +170,12 @@ export class VhostMove {
     const { progress } = this.#session
     for (const digest of digests) progress.done.add(digest)
     await progress.saveAll()
+  }
+
+  /** The dead letters and delayed messages that the target can have routed to a queue by itself. @param {{ name: string }} move */
+  #releasedTo({ name }) {
+    if (!this.#receivers.has(name)) return 0
+    return this.#moves.reduce((sum, { released }) => sum + released, 0)
   }
 
   get #session() {
@@ -181,6 +198,9 @@ export class VhostMove {
     const text = await this.#progress.read()
     if (text) target.findings.conflicts.push({ kind: 'virtual host', name: this.#name, text })
     this.done = this.#progress.done
+    // Version 1 names the queues only in these keys.
+    for (const name of [...this.#progress.queues.keys()].map((key) => key.slice(key.indexOf(' ') + 1)))
+      this.#progress.moved.set(`queue ${name}`, { kind: 'queue', name })
     return !text
   }
 
@@ -188,9 +208,14 @@ export class VhostMove {
   async #representable() {
     const { target, vhost, backlog } = this.#context
     /** @param {string} kind @param {{ name: string, id?: number | null }} holder @param {string} text */
-    const leaveOut = async (kind, { name, id }, text) => {
+    const leaveOut = async (kind, { name, id }, text, isLoss = false) => {
       const count = id ? await countOf(id, backlog) : 0
-      this.#leaveOut(kind, name, count > 0 ? `${text}. It stays behind with ${messagesText(count)}` : text, count > 0)
+      this.#leaveOut(
+        kind,
+        name,
+        count > 0 ? `${text}. It stays behind with ${messagesText(count)}` : text,
+        isLoss || count > 0,
+      )
     }
     // The source may have been the target of a migration.
     const isOwn = (/** @type {string} */ name) => [EXCHANGE, RECORDS, RECEIPTS].includes(name)
@@ -203,6 +228,7 @@ export class VhostMove {
           'exchange',
           exchange,
           `the target lacks the plugin for the type '${exchange.type}', so its bindings don't move either`,
+          true,
         )
     }
     const queues = []
@@ -210,7 +236,7 @@ export class VhostMove {
       if (queue.is_of_shovel) await leaveOut('queue', queue, 'belongs to a shovel, which makes a new one on the target')
       else if (queue.name.startsWith('amq.'))
         await leaveOut('queue', queue, 'the server has named it, and no client may declare that name')
-      else queues.push(this.#withoutExtensions(queue))
+      else queues.push(await this.#accepted(this.#withoutExtensions(queue)))
     }
     const [exchangeNames, queueNames] = [exchanges, queues].map((all) => new Set(all.map(({ name }) => name)))
     const bindings = vhost.bindings.filter(
@@ -245,6 +271,29 @@ export class VhostMove {
     return { ...queue, args: { typed, plain } }
   }
 
+  /** Adapts a queue to what this target accepts. @param {import('./definitions.js').Queue} queue */
+  async #accepted(queue) {
+    const { target } = this.#context
+    const [typed, plain] = [{ ...queue.args.typed }, { ...queue.args.plain }]
+    const tell = (/** @type {string} */ text) =>
+      this.#leaveOut('queue', queue.name, `${text}. The application must declare it that way too`)
+    for (const key of Object.keys(plain).filter((key) => DOUBTFUL.test(key))) {
+      if (await target.takesQueue(queue.type, true, { [key]: typed[key] })) continue
+      tell(`moves without the argument ${key}, which the target refuses`)
+      delete typed[key]
+      delete plain[key]
+    }
+    const isMadeDurable = !queue.durable && !(await target.takesQueue(queue.type, false, {}))
+    if (isMadeDurable) tell('becomes durable, because the target refuses shared queues that are not')
+    return { ...queue, args: { typed, plain }, durable: queue.durable || isMadeDurable, isMadeDurable }
+  }
+
+  /** @param {import('./definitions.js').Queue} queue */
+  #typeOnTarget({ type, durable, auto_delete: autoDelete, args }) {
+    const isOpen = durable && !autoDelete && !['x-queue-type', ...CLASSIC_ONLY].some((name) => name in args.plain)
+    return isOpen && this.#context.target.vhosts.get(this.#name)?.default_queue_type === 'quorum' ? 'quorum' : type
+  }
+
   async #planPolicies() {
     const { target, topology, vhost } = this.#context
     const isNew = !topology.connection
@@ -255,7 +304,9 @@ export class VhostMove {
     const canMove = !obstacleTo(target, 'policymaker')
     /** @type {Map<string, Policy>} */ const moved = new Map()
     for (const given of vhost.policies.filter(({ name }) => name !== EXCHANGE)) {
-      const { policy, refused } = withoutRefusedKeys(given)
+      const locator = given.definition['queue-master-locator']
+      const isDenied = locator && !(await target.takesQueue('classic', true, { 'x-queue-master-locator': locator }))
+      const { policy, refused } = withoutRefusedKeys(given, isDenied ? ['queue-master-locator'] : [])
       if (refused.length > 0)
         this.#leaveOut(
           'policy',
@@ -268,6 +319,10 @@ export class VhostMove {
     const shield =
       canMove && !existing.some(({ name }) => name === EXCHANGE) && shieldFrom([...existing, ...moved.values()])
     if (shield) await this.#shield.plan(policySetting(vhost, this.#name, shield), new Set(), isNew)
+    target.settings.delete(pathOf('policies', this.#name, EXCHANGE))
+    // Version 1 of the progress has only digests.
+    for (const { kind, name, path, body, tag } of existing.map((policy) => policySetting(vhost, this.#name, policy)))
+      if (this.done.has(digestOf(path, body))) this.#progress?.moved.set(path, { kind, name, path, tag })
     return { moved, theirs: existing.filter(({ name }) => !moved.has(name)), operator }
   }
 

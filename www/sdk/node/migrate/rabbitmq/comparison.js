@@ -1,0 +1,78 @@
+// Compares a queue of the target with the source. Reading a queue would mark all its messages as redelivered, so its length
+// and its first message stand for it: clients take messages from the head, and add them at the tail.
+
+/** The two sides don't expire a message at the same instant. */
+const EXPIRY_MARGIN_MS = 250
+
+/** @typedef {import('./backlog.js').Message} Message */
+
+/** The messages that the target should have. */
+export class Expected {
+  count = 0
+  /** @type {number[]} */ #deadlines = []
+  #ttlOf
+
+  /** @param {(message: Message) => number} ttlOf the ms after which it may leave by itself */
+  constructor(ttlOf) {
+    this.#ttlOf = ttlOf
+  }
+
+  /** @param {Message[]} messages that were just read from the source */
+  add(messages) {
+    const now = Date.now()
+    this.count += messages.length
+    for (const ttl of messages.map(this.#ttlOf)) if (ttl < Infinity) this.#deadlines.push(now + ttl)
+  }
+
+  /** How many can have expired. */
+  get expired() {
+    const now = Date.now() + EXPIRY_MARGIN_MS
+    return this.#deadlines.reduce((count, deadline) => count + Number(deadline <= now), 0)
+  }
+
+  /** How many a queue of this length lacks, beyond those. @param {number} length */
+  missingAt(length) {
+    return length >= this.count ? 0 : Math.max(0, this.count - this.expired - length)
+  }
+}
+
+/**
+ * Whether a classic queue begins as these messages do. Undefined if the user may not read it.
+ * @param {import('./connection.js').Connection} connection @param {import('./definitions.js').Queue} queue
+ * @param {AsyncIterable<Message[]>} copied
+ */
+export async function beginsWith(connection, { name, args }, copied) {
+  const { value: head, refusal } = await connection.attempt(async (channel) => {
+    const message = await channel.get(name)
+    if (message) channel.reject(message, true)
+    await channel.checkQueue(name)
+    return message
+  })
+  if (refusal) return undefined
+  if (!head) return true
+  /** The lanes whose first message is another one. */ const passed = new Set()
+  for await (const messages of copied)
+    for (const { lane, ttl, body, key } of messages) {
+      if (passed.has(lane)) continue
+      if (body.equals(head.content) && key.toString() === head.fields.routingKey) return true
+      if (ttl > EXPIRY_MARGIN_MS && !('x-max-priority' in args.plain)) passed.add(lane)
+    }
+  return false
+}
+
+/**
+ * The queues that dead letters and delayed messages may reach, whatever their routing keys.
+ * @param {import('./definitions.js').Vhost} vhost @param {{ exchange: unknown, key: unknown }[]} deadLetters of each queue
+ */
+export function receiversIn({ queues, exchanges, bindings, policies }, deadLetters) {
+  const passed = new Set([
+    ...deadLetters.map(({ exchange }) => exchange),
+    ...exchanges.flatMap(({ id, name, args }) => [id && name, args.plain['alternate-exchange']]),
+    ...policies.map(({ definition }) => definition['alternate-exchange']),
+  ])
+  const reached = new Set(deadLetters.filter(({ exchange }) => exchange === '').map(({ key }) => key))
+  for (const exchange of passed)
+    for (const { source, destination, isToQueue } of bindings)
+      if (source === exchange) (isToQueue ? reached : passed).add(destination)
+  return queues.filter(({ name }) => reached.has(name) || reached.has(undefined))
+}
