@@ -14,7 +14,8 @@
 //!
 //! Offsets, leader epochs and the last sequence number of each producer do not change. A truncation or a failed write
 //! ends the cleaning, and the next one starts again; a deletion of the log's beginning waits until the cleaning ends. A
-//! log in which records are missing, although no cleaning has removed any, is damaged and is not cleaned.
+//! log in which records are missing, although no cleaning has removed any, is damaged. Only its segments after the damage are
+//! cleaned, and they keep their tombstones and markers, which may apply to earlier records.
 
 use std::collections::BTreeMap;
 
@@ -134,6 +135,7 @@ pub(super) struct Cleaning {
     dirty_from: Offset,
     /// Where the second one begins.
     from: Offset,
+    follows_damage: bool,
     bytes_before: u64,
     bytes_after: u64,
     records_removed: u64,
@@ -231,21 +233,23 @@ impl PartitionLog {
                 (self.config.segment_bytes / 4 * 5).min(RECLAIM_SLICE_BYTES_MAX) as usize,
             ),
         };
-        let at = self.first_dirty();
-        if at >= noted_to || to <= self.first_base() {
+        let (from, at) = (self.cleanable_start(), self.first_dirty());
+        if at >= noted_to || to <= from {
             return;
         }
         // From here on the chunks in storage differ from those in memory, and may have fewer offsets.
         self.tail.evict_below(to);
         let ends: Vec<Offset> = self.segments.iter().skip(1).map(|next| next.base).collect();
         let mut dense = Vec::new();
-        for (segment, end) in self.segments.iter_mut().zip(ends).filter(|(segment, _)| segment.base < to) {
+        for (segment, end) in
+            self.segments.iter_mut().zip(ends).filter(|(segment, _)| (from..to).contains(&segment.base))
+        {
             if !std::mem::replace(&mut segment.sparse, true) {
                 dense.push((segment.base, end));
             }
         }
         let by_marker = |aborted: AbortedTxn| ((aborted.producer_id, aborted.marker), aborted.first);
-        let aborted = self.aborted_between(self.first_base(), noted_to).into_iter().map(by_marker).collect();
+        let aborted = self.aborted_between(from, noted_to).into_iter().map(by_marker).collect();
         self.cleaned = None;
         self.cleaning = Some(Cleaning {
             aborted,
@@ -266,7 +270,8 @@ impl PartitionLog {
             whole: dense.clone(),
             dense,
             dirty_from: at,
-            from: self.first_base(),
+            from,
+            follows_damage: from > self.first_base(),
             bytes_before: 0,
             bytes_after: 0,
             records_removed: 0,
@@ -301,7 +306,10 @@ impl PartitionLog {
         match step {
             // An unreadable or missing batch ends the cleaning, because cleaning a damaged log could remove the wrong
             // records.
-            Err(_) => return self.nothing_is_missing_in(&cleaning.dense),
+            Err(_) => {
+                self.damage.uncleanable = Some(cleaning.at);
+                return self.nothing_is_missing_in(&cleaning.dense);
+            }
             Ok(Step::Read) => self.queue.read_to_clean(cleaning.at, cleaning.slice_bytes),
             Ok(Step::Write(op)) => self.queue.rewrite(op),
             Ok(Step::End) => {
@@ -338,10 +346,19 @@ impl PartitionLog {
         }
     }
 
+    /// The base of the first segment after all known damage, or else that of the active one.
+    fn cleanable_start(&self) -> Offset {
+        // Another replica may yet show that a withheld transaction was committed.
+        let damage = self.damage.withheld.last().map(|txn| txn.marker).max(self.damage.uncleanable);
+        self.segments.iter().find(|segment| Some(segment.base) > damage).unwrap_or(self.active()).base
+    }
+
     /// The first dirty offset.
     pub fn first_dirty(&self) -> Offset {
-        let mut at = self.first_base();
-        for (index, segment) in self.segments.iter().enumerate() {
+        let start = self.cleanable_start();
+        let mut at = start;
+        for (index, segment) in self.segments.iter().enumerate().filter(|(_, segment)| segment.base >= start)
+        {
             let Some(to) = segment.cleaned_to else { break };
             at = to;
             if self.segments.get(index + 1).is_none_or(|next| next.base > to) {
@@ -477,6 +494,7 @@ impl PartitionLog {
         let mut gone = Vec::new();
         if let Some(before) = found.checked_sub(1).and_then(|at| self.segments.get(at))
             && !cleaning.is_quick()
+            && before.base >= cleaning.from
             && let Some(merged) = before.merged_with(&finished, self.config.segment_bytes, end)
         {
             gone.push(finished.base);
@@ -635,13 +653,13 @@ impl Cleaning {
             now: self.now.as_timestamp(),
             retention_ms: i64::try_from(self.rules.delete_retention.as_millis()).unwrap_or(i64::MAX),
             // A quick cleaning may leave the record that a tombstone deletes.
-            below: if self.is_quick() { Offset::ZERO } else { self.to },
+            below: if self.is_quick() || self.follows_damage { Offset::ZERO } else { self.to },
         };
         let producer = header.producer_id.filter(|_| header.is_transactional());
         if let Some(id) = producer
             && TxnMarker::read(header, bytes).is_some()
         {
-            let has_records = self.kept_of.remove(&id) || is_last;
+            let has_records = self.kept_of.remove(&id) || is_last || self.follows_damage;
             return compact_marker(bytes, tombstones, has_records);
         }
         let aborted = self.is_aborted(header);

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use super::open_transactions::AbortedTxn;
 use tabmq_base::types::Offset;
 
 #[derive(Debug, Clone, Default)]
@@ -10,6 +11,13 @@ pub(super) struct Damage {
     pub holes: Vec<Range<Offset>>,
     /// The offsets that a replica must fetch again to rebuild its lost segment rows. Their records can be read.
     pub without_rows: Option<Range<Offset>>,
+    /// A copy of the segments' withheld transactions.
+    pub withheld: Vec<AbortedTxn>,
+    /// The offsets of the last damaged batch that the scan has found, if that is no transaction marker.
+    pub lost_records: Option<Range<Offset>>,
+    pub had_short_files: bool,
+    /// Where the last cleaning that failed has stopped.
+    pub uncleanable: Option<Offset>,
 }
 
 impl Damage {
@@ -30,6 +38,8 @@ impl Damage {
         self.holes.retain(|hole| hole.start < end);
         self.holes.iter_mut().for_each(|hole| hole.end = hole.end.min(end));
         self.without_rows.take_if(|offsets| offsets.start >= end);
+        self.withheld.retain(|txn| txn.marker < end);
+        self.uncleanable.take_if(|at| *at >= end);
     }
 
     /// Forgets the damage below `start`.
@@ -37,5 +47,6 @@ impl Damage {
         self.holes.retain(|hole| hole.end > start);
         self.holes.iter_mut().for_each(|hole| hole.start = hole.start.max(start));
         self.without_rows.take_if(|offsets| offsets.end <= start);
+        self.withheld.retain(|txn| txn.marker > start);
     }
 }

@@ -8,6 +8,9 @@ use crate::io::Chunk;
 use tabmq_base::types::Offset;
 use tabmq_protocol::batch::{self, BATCH_HEADER_BYTES, BatchHeader, MAGIC_AT};
 
+/// The size of each transaction marker.
+const MARKER_BYTES: usize = 78;
+
 /// An intact batch with its position in the chunk, or else the position of damaged bytes.
 pub(super) type Piece = Result<(BatchHeader, Range<usize>), Range<usize>>;
 
@@ -57,6 +60,13 @@ pub(super) fn likely_end(mut bytes: &[u8], mut base: Offset) -> Offset {
         bytes = bytes.get(header.size_in_bytes()..).unwrap_or_default();
     }
     base
+}
+
+/// The offsets of these damaged bytes, if they are one batch that can't be a transaction marker.
+pub(super) fn lost_records(bytes: &[u8]) -> Option<Range<Offset>> {
+    let header = BatchHeader::parse(bytes).ok()?;
+    let end = Offset(header.base_offset.0.checked_add(i64::from(header.last_offset_delta) + 1)?);
+    (header.size_in_bytes() == bytes.len() && bytes.len() != MARKER_BYTES).then_some(header.base_offset..end)
 }
 
 /// The batches and the checksums of the seal, even if the seal's count or mark is damaged.

@@ -24,6 +24,9 @@ impl PartitionLog {
     /// Call it before the first append.
     pub fn expect_end(&mut self, end: Offset) {
         if end > self.log_end {
+            if self.damage.lost_records != Some(self.log_end..end) {
+                self.withhold_open();
+            }
             self.damage.add_hole(self.log_end..end);
             (self.log_end, self.durable_end) = (end, end);
             self.empty_tail();

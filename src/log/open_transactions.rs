@@ -30,6 +30,15 @@ pub struct AbortedTxn {
     pub stable: Offset,
 }
 
+impl AbortedTxn {
+    /// The `stable` of a transaction whose outcome is unknown: see `losses`.
+    pub(super) const WITHHELD: Offset = Offset(-1);
+
+    pub(super) fn is_withheld(&self) -> bool {
+        self.stable == Self::WITHHELD
+    }
+}
+
 /// The transactions that hold the last stable offset back.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Unstable {
@@ -47,6 +56,10 @@ impl Unstable {
     pub fn end(&mut self, first: Offset, marker: Offset) {
         self.open.remove(&first);
         self.ended.push((first, marker));
+    }
+
+    pub fn forget_open(&mut self) {
+        self.open.clear();
     }
 
     /// The first offset of the open transactions.

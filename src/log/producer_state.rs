@@ -193,6 +193,12 @@ impl ProducerState {
         ended
     }
 
+    /// Ends the open transactions without markers. Returns their producers and first offsets.
+    pub(super) fn abandon_open(&mut self) -> Vec<(ProducerId, Offset)> {
+        self.unstable.forget_open();
+        self.producers.iter_mut().filter_map(|(id, entry)| Some((*id, entry.txn_start.take()?))).collect()
+    }
+
     /// Removes producers whose last batch is older than `after` at `now_ms`, unless they have an open transaction.
     pub fn expire(&mut self, now_ms: i64, after: Duration) {
         let after = i64::try_from(after.as_millis()).unwrap_or(i64::MAX);

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use super::batch_facts::Batch;
 use super::config::LogConfig;
 use super::damage::Damage;
-use super::damaged_chunk::likely_end;
+use super::damaged_chunk::{likely_end, lost_records};
 use super::epoch_cache::EpochCache;
 use super::io_queue::IoQueue;
 use super::partition_log::{PartitionLog, facts_of};
@@ -110,6 +110,8 @@ pub struct LogOpening {
     findings: Vec<&'static str>,
     /// The log up to the last intact batch, and the fault after it.
     scanned: Option<Box<(PartitionLog, Option<Cut>)>>,
+    /// See `Rescan`.
+    rescanned: Option<Box<LogOpening>>,
 }
 
 /// The damage after the last batch that was taken in.
@@ -233,6 +235,39 @@ impl LogOpening {
     }
 }
 
+/// A lost segment row takes the outcomes of transactions with it. A second scan, from the segment before, finds them again.
+pub trait Rescan {
+    /// The offset from which `rescan` needs all chunks, if a row is lost. Call it after the first scan.
+    fn begin_rescan(&mut self, id: LogId, now: Instant) -> Option<Offset>;
+
+    /// As `LogOpening::scan`.
+    fn rescan(&mut self, id: LogId, chunks: Vec<Chunk>, now: Instant);
+}
+
+impl Rescan for LogOpening {
+    fn begin_rescan(&mut self, id: LogId, now: Instant) -> Option<Offset> {
+        if id == LogId::METADATA || id == LogId::SNAPSHOTS {
+            return None;
+        }
+        self.scan_waiting(id, now);
+        let (log, _) = self.scanned.as_deref()?;
+        let lost = *log.lost_rows(&self.rows).first()?;
+        let mut start = unknown_segment(lost, now);
+        if let Some(before) = log.segments.iter().rfind(|segment| segment.base < lost) {
+            (start.base, start.producers_at_base) = (before.base, before.producers_at_base.clone());
+        }
+        let rows = vec![start.encode(false, start.base, &[])];
+        self.rescanned = Some(Box::new(LogOpening { rows, ..LogOpening::default() }));
+        Some(start.base)
+    }
+
+    fn rescan(&mut self, id: LogId, chunks: Vec<Chunk>, now: Instant) {
+        if let Some(opening) = &mut self.rescanned {
+            opening.scan(id, chunks, now);
+        }
+    }
+}
+
 impl PartitionLog {
     /// Opens a log from its stored rows and chunks; a new log from `RecoveredLog::default()`. Returns the log, the
     /// operations to submit (call `io_done` for each), and the faults that were found, except for `holes`.
@@ -251,6 +286,12 @@ impl PartitionLog {
         let lost_rows = log.lost_rows(&opening.rows);
         if id != LogId::METADATA {
             log.note_lost_rows(&lost_rows);
+            if let Some(rescanned) = opening.rescanned.and_then(|opening| opening.scanned) {
+                log.take_transactions(rescanned.0, &lost_rows, cut.is_some());
+            }
+            let aborted = log.segments.iter().flat_map(|segment| &segment.aborted);
+            log.damage.withheld = aborted.filter(|txn| txn.is_withheld()).copied().collect();
+            log.damage.had_short_files = !opening.missing.is_empty();
             let stored_end = opening.stored_end;
             if let Some(kept) = cut.take_if(|cut| !cut.is_torn || log.log_end < stored_end) {
                 log.expect_end(kept.end.max(stored_end));
@@ -288,6 +329,24 @@ impl PartitionLog {
         let missing = Some(self.first_base()).filter(|base| *base != stored_base);
         let unreadable = rows.iter().filter(|row| decode_row(row).is_none()).map(|row| row.base);
         missing.into_iter().chain(unreadable).collect()
+    }
+
+    /// Gives the segments at these bases the transactions that a rescan has found.
+    fn take_transactions(&mut self, rescanned: PartitionLog, bases: &[Offset], is_cut: bool) {
+        let mut aborted = rescanned.active().aborted.clone();
+        for segment in self.segments.iter_mut().rev() {
+            let own = aborted.split_off(aborted.partition_point(|txn| txn.marker < segment.base));
+            if bases.contains(&segment.base) {
+                segment.aborted = own;
+            }
+        }
+        if bases.contains(&self.active().base) && rescanned.log_end == self.log_end {
+            self.producers = rescanned.producers;
+            // A torn write is cut off by writing the tail's last chunk again.
+            if !is_cut {
+                self.empty_tail();
+            }
+        }
     }
 
     fn note_lost_rows(&mut self, bases: &[Offset]) {
@@ -388,6 +447,7 @@ impl PartitionLog {
                 }
                 Ok((_, range)) | Err(range) => range,
             };
+            self.damage.lost_records = lost_records(&chunk.bytes[damaged.clone()]);
             let end = likely_end(&chunk.bytes[damaged], self.log_end.max(chunk.base)).max(chunk.base.plus(1));
             let reason = CutReason::CorruptBatch(BatchError::CutShort);
             cut.get_or_insert(Cut { reason, bytes: 0, end, is_torn: false }).end = end;

@@ -22,6 +22,7 @@
 //!         4  P: size of the producer snapshot; then P bytes (drawn in producer_state.rs): the state at the base
 //!         4  A: number of aborted transactions; then A times:                       (0 while open; not before version 3)
 //!            i64 producer id | i64 first offset | i64 offset of the marker | i64 first offset that was open after it
+//!            a withheld transaction (`losses.rs`) has the start of its hole as the marker, and -1 in the last field
 //!         8  the offset of the checkpoint                                            (only in version 4)
 //!         4  C: size of the producer snapshot at that offset; then C bytes           (only in version 4)
 //! ```

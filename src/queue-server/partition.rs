@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerId, TopicName, Uuid};
+use tabmq_base::types::{BrokerId, ProducerId, TopicName, Uuid};
 use tabmq_client::net::{Lane, Net, Tag};
 use tabmq_client::{ClientError, NetError};
 use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
@@ -225,6 +225,9 @@ pub fn fetched(answer: Answer, from: i64) -> Result<Fetched, Failure> {
     Fetched::new(data.ok_or_else(Failure::incomplete)?, from)
 }
 
+/// The producer of the markers that tabmq's brokers serve in place of lost records (`log/losses.rs`).
+const FILLER_PRODUCER: ProducerId = ProducerId(i64::MAX);
+
 /// What a Fetch has brought of one partition.
 #[derive(Debug, Clone)]
 pub struct Fetched {
@@ -234,13 +237,16 @@ pub struct Fetched {
     pub next: i64,
     /// The end of the committed records.
     pub high_watermark: i64,
+    /// True if the records up to `next` are lost.
+    pub is_hole: bool,
 }
 
 impl Fetched {
     /// Splits the data of a partition that was read at `from`.
     pub fn new(data: PartitionData, from: i64) -> Result<Self, Failure> {
         Failure::check(data.error_code)?;
-        let mut fetched = Self { batches: Vec::new(), next: from, high_watermark: data.high_watermark };
+        let mut fetched =
+            Self { batches: Vec::new(), next: from, high_watermark: data.high_watermark, is_hole: false };
         let mut aborted = Aborted::new(data.aborted_transactions.unwrap_or_default());
         let bytes = data.records.unwrap_or_default();
         for found in batches(&bytes) {
@@ -252,12 +258,14 @@ impl Fetched {
             };
             fetched.next = fetched.next.max(header.next_offset().0);
             let batch = bytes.slice(range);
+            fetched.is_hole |= header.producer_id == Some(FILLER_PRODUCER);
             if !header.is_control() && !aborted.has(&header) {
                 fetched.batches.push((header, batch));
             } else if TxnMarker::read(&header, &batch).is_some() {
                 aborted.end(&header);
             }
         }
+        fetched.is_hole &= fetched.batches.is_empty();
         Ok(fetched)
     }
 }

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | a leader finds damage, and others are in sync | it stops serving, and the broker registers anew, so that another replica becomes leader |
 //! | it is alone in the ISR, but a live follower may have the records | readers are told to try again, until that follower is in sync |
-//! | no other replica has them, or its own repair has failed | reads of the damaged records are refused with CORRUPT_MESSAGE; later records are served |
+//! | no other replica has them, or its own repair has failed | clients read past the damaged records (`loss`), and followers get CORRUPT_MESSAGE |
 //! | a damaged replica follows, outside the ISR | it fetches the records again: see `repair` |
 //!
 //! Opening a log finds the damage after its checkpoint. A follower's older damage is found when it becomes leader.
@@ -16,12 +16,14 @@ use tabmq_effects::Turn;
 use tabmq_log::Damaged;
 use tabmq_protocol::ErrorCode;
 
+use super::loss::Missing;
 use super::partition::Role;
 use super::replicas::Replicas;
 use super::spec::PartitionSpec;
 
-/// Reports a partition that starts empty, because the lost storage had its only replica.
+/// Reports a replica that starts empty, because its storage is lost.
 pub(super) fn storage_was_lost(spec: &PartitionSpec, turn: &mut Turn<'_>) {
+    Missing::All.report(turn, spec.log_id(), &spec.tp, spec.replicas.len());
     if spec.replicas.len() == 1 {
         let (TopicPartition { topic, partition }, end) = (spec.tp.clone(), Offset::ZERO);
         let why =

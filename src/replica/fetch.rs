@@ -33,13 +33,12 @@ use tabmq_protocol::messages::{self, FetchRequest, FetchResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::fetch_entry::{DEBUGGING_REPLICA, FetchEntry, Reader, Requester, StorageRead, end_of};
+use super::isr_checks;
 use super::leader::FollowerFetch;
 use super::purgatory::{OperationId, Purgatory};
 use super::read_ahead::{Ahead, ReadAhead};
 use super::replicas::{IoFor, Replicas};
 use super::session::{FetchSessions, News, SessionUse};
-use super::shortage::is_journal;
-use super::{damage, isr_checks};
 
 /// The first version in which consumers can read a topic with `compression.type=zstd`.
 const ZSTD_VERSION: i16 = 10;
@@ -323,7 +322,7 @@ impl Fetches {
         if let (Some(wanted), Some(data)) = (reading.fetch.entries.get(entry), reading.data.get_mut(entry))
             && let Ok(log) = wanted.log
         {
-            match wanted.fill(data, replicas.partitions.get(&log), &read, result) {
+            match wanted.fill(replicas, turn, data, &read, result) {
                 // A repair takes an empty response for the end of the log.
                 Ok(None) if reading.fetch.is_for_repair && data.error_code == 0 => {
                     *data = wanted.failed(ErrorCode::KafkaStorageError);
@@ -332,18 +331,10 @@ impl Fetches {
                     let next = data.records.as_ref().filter(|_| !reading.fetch.is_own).and_then(end_of);
                     read_on = next.map(|next| (log, wanted.offset, next)).zip(chunks);
                 }
-                Err(found) => {
-                    *data = wanted.failed(match damage::found(replicas, turn, log, found) {
-                        ErrorCode::KafkaStorageError if reading.fetch.is_for_repair => {
-                            ErrorCode::CorruptMessage
-                        }
-                        error => error,
-                    });
-                    // Tells the queue server where to go on. Beside an error, Kafka leaves this field at -1.
-                    if replicas.partitions.get(&log).is_some_and(is_journal) {
-                        data.last_stable_offset = found.next.map_or(-1, |next| next.0);
-                    }
+                Err(ErrorCode::KafkaStorageError) if reading.fetch.is_for_repair => {
+                    *data = wanted.failed(ErrorCode::CorruptMessage);
                 }
+                Err(error) => *data = wanted.failed(error),
             }
         }
         if reading.waiting.is_empty()

@@ -4,8 +4,9 @@ use bytes::Bytes;
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, Uuid};
+use tabmq_effects::Turn;
 use tabmq_log::io::{Chunk, IoOp, IoResult};
-use tabmq_log::{AbortedTxn, Damaged, ReadOutcome};
+use tabmq_log::{AbortedTxn, Losses, ReadOutcome};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::messages::fetch_response::{
@@ -16,6 +17,8 @@ use tabmq_protocol::messages::{self, fetch_request::FetchPartition};
 use super::directory::epoch_of;
 use super::partition::Partition;
 use super::replicas::Replicas;
+use super::shortage::is_journal;
+use super::{damage, loss};
 
 /// Kafka's replica id for a reader that gets all records, but is no follower. Only brokers may use it: see `repair`.
 pub(super) const DEBUGGING_REPLICA: i32 = -2;
@@ -111,7 +114,9 @@ impl Reader {
             return;
         }
         let end = data.records.as_ref().and_then(end_of);
-        let aborted = end.map(|end| partition.log.aborted_between(from, end)).unwrap_or_default();
+        let mut aborted = end.map(|end| partition.log.aborted_between(from, end)).unwrap_or_default();
+        // These have no marker, so the consumer would also drop their producers' later records.
+        aborted.retain(|txn| !partition.log.withheld().contains(txn));
         let wire = |aborted: AbortedTxn| {
             AbortedTransaction::default()
                 .with_producer_id(messages::ProducerId(aborted.producer_id.0))
@@ -318,11 +323,14 @@ impl FetchEntry {
     /// since.
     pub(super) fn fill(
         &self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
         data: &mut PartitionData,
-        partition: Option<&Partition>,
         read: &StorageRead,
         result: IoResult,
-    ) -> Result<Option<Vec<Chunk>>, Damaged> {
+    ) -> Result<Option<Vec<Chunk>>, ErrorCode> {
+        let log = self.log?;
+        let partition = replicas.partitions.get(&log);
         let leads = partition.filter(|p| p.leading().is_some() && p.leader_epoch == read.leader_epoch);
         let Some(partition) = leads else {
             *data = self.failed(ErrorCode::NotLeaderOrFollower);
@@ -341,9 +349,18 @@ impl FetchEntry {
             read.reader.add_aborted(partition, self.offset, data);
             return Ok(None);
         }
-        let records = partition.log.supply(&chunks, self.offset, read.up_to, read.bytes_max, true)?;
-        data.records = Some(records);
-        read.reader.add_aborted(partition, self.offset, data);
+        let found = partition.log.supply(&chunks, self.offset, read.up_to, read.bytes_max, true);
+        data.records = Some(if read.reader == Reader::Follower {
+            found.map_err(|damaged| damage::found(replicas, turn, log, damaged))?
+        } else {
+            // The queue server does not wait for the second of two replicas, so the loss must be reported.
+            let waits = !is_journal(partition) || partition.replicas.len() > 2;
+            let found = found.map_err(|damaged| loss::hole(damaged, &chunks, read.up_to));
+            loss::served(replicas, turn, log, found, waits)?
+        });
+        if let Some(partition) = replicas.partitions.get(&log) {
+            read.reader.add_aborted(partition, self.offset, data);
+        }
         Ok(Some(chunks))
     }
 }

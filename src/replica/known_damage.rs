@@ -2,7 +2,7 @@
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::Offset;
-use tabmq_log::PartitionLog;
+use tabmq_log::{Losses, PartitionLog};
 
 use super::kept::KeptBatches;
 
@@ -20,6 +20,17 @@ pub(super) struct KnownDamage {
     pub(super) kept: KeptBatches,
     /// The offsets at which reads have failed. Readers may find the same damage many times.
     pub(super) reported: SortedSet<Offset>,
+    /// The ranges that readers have skipped.
+    pub(super) lost: SortedSet<(Offset, Offset)>,
+    /// Set until the replica leads, or is in sync with a leader.
+    pub(super) lost_end: Option<LostEnd>,
+}
+
+/// How far a log reached before it lost its end.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct LostEnd {
+    pub(super) stored: Offset,
+    pub(super) committed: Offset,
 }
 
 impl KnownDamage {
@@ -35,7 +46,10 @@ impl KnownDamage {
             log.truncate_to(hole.start);
         }
         let has_lost_end = log.log_end_offset() < end.max(high_watermark);
-        KnownDamage { first_offset: log.damaged_from(), has_lost_end, ..KnownDamage::default() }
+        // A power cut hits all replicas, and their last checkpoints may be older than what it takes.
+        let stored = if log.had_short_files() { end.max(high_watermark) } else { high_watermark };
+        let lost_end = has_lost_end.then_some(LostEnd { stored, committed: high_watermark });
+        KnownDamage { first_offset: log.damaged_from(), has_lost_end, lost_end, ..KnownDamage::default() }
     }
 
     /// Takes the replica's new role.
@@ -43,5 +57,6 @@ impl KnownDamage {
         // A member of the ISR must keep every record that it has.
         self.awaits_repair = follows && !is_in_sync && self.first_offset.is_some() && !self.is_shared;
         self.has_lost_end &= !is_in_sync;
+        self.lost_end.take_if(|_| follows && is_in_sync);
     }
 }

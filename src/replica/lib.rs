@@ -43,6 +43,7 @@ mod list_offsets;
 mod local;
 mod log_config;
 mod log_ends;
+mod loss;
 mod manager;
 mod markers;
 mod pacing;

@@ -44,7 +44,7 @@ use super::status::{Glance, ReplicaStatus};
 use super::storage::{self, StoredLogs};
 use super::tails::Tails;
 use super::transactions::{self, Unverified, Verified};
-use super::{compaction, damage, isr_checks};
+use super::{compaction, damage, isr_checks, loss};
 
 /// The replicas of one broker, with the requests that wait for them.
 #[derive(Debug, Clone)]
@@ -590,6 +590,7 @@ impl ReplicaManager {
         // The requests that wake up may touch more partitions. Those wait for the next round.
         while !self.replicas.touched.is_empty() {
             for log in std::mem::take(&mut self.replicas.touched) {
+                loss::settle_lost_end(&mut self.replicas, turn, log);
                 if self.replicas.partitions.get(&log).is_none_or(|partition| partition.leading().is_none()) {
                     self.followers.look_at(log);
                 }

@@ -6,10 +6,11 @@ use tabmq_base::time::Duration;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_effects::Turn;
 use tabmq_log::io::{IoError, IoOp, IoResult};
-use tabmq_log::{IoOutcome, LogConfig, LogOpening, PartitionLog, RecoveryReport};
+use tabmq_log::{IoOutcome, LogConfig, LogOpening, Losses, PartitionLog, RecoveryReport};
 
 use super::directory::is_internal;
 use super::log_config::log_config;
+use super::loss::Missing;
 use super::partition::Partition;
 use super::replicas::{Chore, IoFor, Replicas};
 use super::spec::{PartitionSpec, RoleChange};
@@ -106,6 +107,12 @@ impl StoredLogs {
                 from: hole.start,
                 to: Some(hole.end),
             });
+            let is_cut_off = spec.replicas.len() > 1 && hole.end >= found.log.log_end_offset();
+            let missing = if is_cut_off { Missing::End(hole.clone()) } else { Missing::Hole(hole.clone()) };
+            missing.report(turn, id, &spec.tp, spec.replicas.len());
+        }
+        for txn in found.log.withheld() {
+            Missing::Hole(txn.first..txn.marker).report(turn, id, &spec.tp, spec.replicas.len());
         }
         Partition::new(spec, found.incarnation, found.log, high_watermark)
     }

@@ -27,7 +27,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult, Recovered, RecoveredLog, SegmentRow};
-use tabmq_log::{LogOpening, Opened};
+use tabmq_log::{LogOpening, Opened, Rescan};
 
 /// Approximate number of bytes of chunks in memory at once while logs are opened.
 const OPENING_BYTES: usize = 4 * 1024 * 1024;
@@ -114,6 +114,15 @@ pub async fn open_logs_with(
         }
     };
     read_ends(storage, starts, scan).await?;
+    let again = logs.iter_mut().filter_map(|(log, opening)| {
+        Some(Progress { log: *log, at: opening.begin_rescan(*log, now)?, or_else: None })
+    });
+    read_ends(storage, again.collect(), |id, chunks| {
+        if let Some(opening) = logs.get_mut(&id) {
+            opening.rescan(id, chunks, now);
+        }
+    })
+    .await?;
     Ok(Opened { meta, logs })
 }
 

@@ -109,6 +109,9 @@ impl Pages {
         let (search, told_end) = (self.search.take(), damage_end(&answer));
         let offset = search.map_or(wanted.start, Search::probe);
         let search = match (fetched(answer, offset), search) {
+            (Ok(fetched), None) if fetched.is_hole => {
+                return Ok(Page::Damaged(wanted.start..fetched.next.min(wanted.end)));
+            }
             (Ok(fetched), None) => return Ok(self.decode(&fetched, &wanted)),
             (Err(Failure::Code(ErrorCode::OffsetOutOfRange)), None) => return Ok(Page::OutOfRange),
             (Ok(_) | Err(Failure::Code(ErrorCode::OffsetOutOfRange)), Some(search)) => {
@@ -181,7 +184,7 @@ fn is_fence(record: &Record) -> bool {
     record.key == FENCE_KEY && record.value.as_ref().is_some_and(|value| value.len() >= 11 && value[0] < b' ')
 }
 
-/// Where tabmq's brokers say that damage ends; -1 if they don't.
+/// Where the brokers of tabmq 0.4 say that damage ends; -1 if they don't.
 fn damage_end(answer: &Answer) -> i64 {
     let Ok(Response::Fetch(body)) = answer else { return -1 };
     body.responses

@@ -1,4 +1,4 @@
-//! Damaged storage: readers get an error instead of wrong records, an event is emitted, and other replicas restore the
+//! Damaged storage: readers get no wrong records, an event is emitted, and other replicas restore the
 //! records.
 
 use std::ops::Range;
@@ -12,6 +12,7 @@ use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, TopicPartition};
 use tabmq_log::io::{Chunk, IoOp};
 use tabmq_log::unsealed;
 use tabmq_protocol::ErrorCode;
+use tabmq_protocol::batch::batches;
 
 const RECORDS: usize = 40;
 
@@ -74,18 +75,21 @@ fn read_from(cluster: &mut Cluster, broker: i32, tp: &TopicPartition, mut at: i6
         let fetch = cluster.consume(broker, tp, at, 0);
         cluster.run_for(20);
         let data = cluster.fetched(fetch).unwrap();
-        let more = values(&data.records.unwrap_or_default());
-        if data.error_code != 0 || more.is_empty() {
+        let records = data.records.unwrap_or_default();
+        if records.is_empty() {
             return (found, data.error_code);
         }
-        // The response has whole batches, so the first may begin below `at`.
-        at += more.len() as i64;
-        found.extend(more);
+        for (header, range) in batches(&records).map(Result::unwrap) {
+            at = header.next_offset().0;
+            if !header.is_control() {
+                found.extend(values(&records.slice(range)));
+            }
+        }
     }
 }
 
 #[test]
-fn a_leader_alone_in_the_isr_refuses_damaged_records_and_serves_the_others() {
+fn a_leader_alone_in_the_isr_skips_damaged_records_and_serves_the_others() {
     for missing in [true, false] {
         let (mut cluster, tp) = stored(1, &[1]);
         let chunk = chunk_at(&cluster, 1, &tp, 10);
@@ -95,10 +99,9 @@ fn a_leader_alone_in_the_isr_refuses_damaged_records_and_serves_the_others() {
         }
         let at = chunk.base.0;
         let (found, error) = read_from(&mut cluster, 1, &tp, 0);
-        assert_eq!(error, ErrorCode::CorruptMessage.code());
-        assert_eq!(found, (0..at as usize).map(value).collect::<Vec<_>>());
         let [(1, from, Some(to))] = damage_told(&cluster)[..] else { panic!("{:?}", damage_told(&cluster)) };
         assert!(from == at && to > at, "{from} to {to}");
+        assert_eq!((found, error), ((0..at as usize).chain(to as usize..RECORDS).map(value).collect(), 0));
         let (rest, error) = read_from(&mut cluster, 1, &tp, to);
         assert_eq!((rest, error), ((to as usize..RECORDS).map(value).collect(), 0));
         // Reading it again emits no further event.
@@ -198,6 +201,6 @@ fn a_repair_keeps_up_to_16_mib_and_otherwise_leaves_the_log_as_it_is() {
         let (mut cluster, tp, records) = both_damaged(1_000_000, unreadable);
         cluster.elect(&tp, Some(2), &[2]);
         assert!(read_after_repair(&mut cluster, &tp, 1) == (records[1..].to_vec(), 0), "{is_repaired}");
-        assert_eq!(read_from(&mut cluster, 1, &tp, 0).1 == 0, is_repaired);
+        assert_eq!(read_from(&mut cluster, 1, &tp, 0).0 == records, is_repaired);
     }
 }

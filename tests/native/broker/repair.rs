@@ -1,6 +1,7 @@
 //! Every replica is damaged: together they still serve each record that one of them has.
 
 use tabmq::protocol::ErrorCode;
+use tabmq::protocol::batch::BatchHeader;
 use tabmq::rng::Rng;
 use tabmq::sim::{Latencies, World};
 use tabmq::time::Duration;
@@ -46,16 +47,18 @@ fn start_with_damage(world: &World, log: LogId, damage: &[(BrokerId, u8)]) -> Be
     bench
 }
 
-/// Reads as a consumer does. `None` stands for a record that is refused as corrupt.
+/// Reads as a consumer does. `None` stands for a record that the broker skips as lost.
 fn read(bench: &mut Bench) -> Vec<Option<Vec<u8>>> {
     let mut found = Vec::new();
     for _ in 0..1000 {
         bench.world.run_for(Duration::from_millis(5));
         let Some(leader) = leader_in(bench.world.broker(BrokerId(1)).unwrap(), "t", 0) else { continue };
         let data = bench.fetch_at(leader, "t", 0, found.len() as i64, 0);
+        let first = BatchHeader::parse(data.records.as_deref().unwrap_or_default());
         match ErrorCode::try_from_code(data.error_code) {
+            None if first.is_ok_and(|header| header.is_control()) => found.push(None),
             None => found.extend(all_values(data).into_iter().map(Some)),
-            Some(ErrorCode::CorruptMessage) => found.push(None),
+            Some(ErrorCode::CorruptMessage) => panic!("offset {} stops consumers", found.len()),
             Some(_) => {}
         }
         if found.len() == usize::from(RECORDS) {

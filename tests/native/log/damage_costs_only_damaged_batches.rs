@@ -1,13 +1,19 @@
 //! A partition's log whose chunks or segment rows are deleted, cut or changed, as the rows of a database may be.
 
+use std::cell::RefCell;
+use std::pin::pin;
+use std::task::{Context, Poll, Waker};
+
 use bytes::Bytes;
 use tabmq::log::io::{Chunk, IoOp, SegmentRow};
-use tabmq::log::{LogConfig, LogOpening, PartitionLog, RecoveryReport};
+use tabmq::log::{CompactionRules, LogConfig, LogOpening, PartitionLog, RecoveryReport};
 use tabmq::protocol::batch::{set_base_offset, set_leader_epoch};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
+use tabmq::protocol::marker::TxnMarker;
+use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
 use tabmq::storage::memory::MemoryStorage;
-use tabmq::time::Instant;
-use tabmq::types::{LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq::storage::open_logs;
+use tabmq::time::{Duration, Instant};
+use tabmq::types::{LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid};
 
 const ID: LogId = LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(0) };
 const BATCHES: i64 = 18;
@@ -165,4 +171,58 @@ fn a_damaged_row_costs_no_record() {
             assert_repairable(log, storage, &numbers, &case);
         }
     }
+}
+
+#[test]
+fn an_unreadable_row_commits_no_aborted_transaction() {
+    let (mut whole, id, epoch) = (MemoryStorage::default(), ProducerId(5), ProducerEpoch(0));
+    let (mut log, _) = open(&mut whole, Offset::ZERO);
+    for number in 0..30 {
+        let producer = Some((id, epoch, number));
+        let mut records =
+            BatchBuilder::new(BatchOptions { producer, transactional: true, ..BatchOptions::default() });
+        records.push(0, None, Some(&[0; 100]), &[]);
+        log.append_as_leader(&records.build(), LeaderEpoch(0), Instant(0)).unwrap();
+        if number % 3 == 2 {
+            let marker = TxnMarker { commit: number == 8, coordinator_epoch: 0 };
+            log.append_as_leader(&marker.batch(0, id, epoch), LeaderEpoch(0), Instant(0)).unwrap();
+        }
+        fetch(&mut log, &mut whole, &[]);
+    }
+    let aborted = |log: &PartitionLog| log.aborted_between(Offset::ZERO, log.log_end_offset());
+    for segment in log.segments() {
+        let (mut storage, rows) =
+            (whole.clone(), vec![SegmentRow { base: segment.base, bytes: Bytes::new() }]);
+        storage.execute(IoOp::Rewrite { log: ID, from: END, to: END, chunks: vec![], rows, gone: vec![] });
+        let storage = RefCell::new(storage);
+        let opened = pin!(open_logs(&storage, Instant(0))).poll(&mut Context::from_waker(Waker::noop()));
+        let Poll::Ready(Ok(mut opened)) = opened else { panic!("memory answers at once") };
+        let found = opened.logs.remove(&ID).unwrap();
+        let (reopened, ..) = PartitionLog::recover(ID, LogConfig::default(), found, Instant(0));
+        assert_eq!(aborted(&reopened), aborted(&log), "row {}", segment.base);
+    }
+}
+
+#[test]
+fn compaction_goes_on_after_a_damaged_segment_and_keeps_its_tombstones() {
+    let mut whole = MemoryStorage::default();
+    let (mut log, _) = open(&mut whole, Offset::ZERO);
+    for offset in 0..60 {
+        let key: &[u8] = if offset % 30 == 0 { b"deleted" } else { b"updated" };
+        let mut records = BatchBuilder::new(BatchOptions::default());
+        records.push(0, Some(key), (offset != 30).then_some(&[0; 100][..]), &[]);
+        log.append_as_leader(&records.build(), LeaderEpoch(0), Instant(0)).unwrap();
+        fetch(&mut log, &mut whole, &[]);
+    }
+    let mut storage = with_chunk(&whole, Offset(2), None);
+    let (mut log, _) = open(&mut storage, Offset(60));
+    let rules = CompactionRules { min_lag: Duration::ZERO, max_lag: None, delete_retention: Duration::ZERO };
+    log.set_config(LogConfig { compaction: Some(rules), ..LogConfig::default() });
+    for high_watermark in [40, 40, 50, 60] {
+        log.begin_cleaning(Instant(1000), Offset(high_watermark), 1 << 20);
+        fetch(&mut log, &mut storage, &[]);
+    }
+    assert_eq!(log.dirt(Instant(1000), Offset(60)), None);
+    let first_from = |number| Some(decode_records(&read(&log, &storage, number)?).unwrap()[0].offset.0);
+    assert_eq!([0, 1, 5].map(first_from), [Some(0), None, Some(30)]);
 }

@@ -1,0 +1,103 @@
+//! What clients get in place of lost records.
+//!
+//! A *filler* is a commit marker of a producer that does not exist, at the last offset of what it replaces. Every Kafka client
+//! steps over it, and tabmq's own readers learn from it that records are missing. Fillers are never stored.
+//!
+//! If a hole may have had the marker of an open transaction, that transaction is *withheld*: its batches stay in storage, but
+//! clients get fillers. Listing it as aborted would not do, because a backup goes by the markers alone.
+
+use std::ops::Range;
+
+use bytes::Bytes;
+
+use super::open_transactions::AbortedTxn;
+use super::partition_log::PartitionLog;
+use tabmq_base::types::{Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::batch::{BatchHeader, batches, set_base_offset, set_leader_epoch};
+use tabmq_protocol::marker::TxnMarker;
+
+const FILLER_PRODUCER: ProducerId = ProducerId(i64::MAX);
+
+/// See the file's head.
+pub trait Losses {
+    /// The withheld transactions. The `marker` of each is the start of its hole.
+    fn withheld(&self) -> &[AbortedTxn];
+
+    /// Replaces the withheld batches by fillers. Returns the first transaction that this concerns.
+    fn withhold(&self, records: &mut Bytes) -> Option<AbortedTxn>;
+
+    /// The batches that replace a hole: the abort markers that are known to have been there, and fillers.
+    fn fill(&self, hole: Range<Offset>) -> Bytes;
+
+    /// True if the log's files were too short when it was opened, as after a power cut.
+    fn had_short_files(&self) -> bool;
+}
+
+impl Losses for PartitionLog {
+    fn withheld(&self) -> &[AbortedTxn] {
+        &self.damage.withheld
+    }
+
+    fn withhold(&self, records: &mut Bytes) -> Option<AbortedTxn> {
+        self.withheld().first()?;
+        let txn_of = |header: &BatchHeader| {
+            self.withheld().iter().find(|txn| {
+                header.producer_id == Some(txn.producer_id)
+                    && (txn.first..txn.marker).contains(&header.base_offset)
+            })
+        };
+        let first = *batches(records).map_while(Result::ok).find_map(|(header, _)| txn_of(&header))?;
+        let mut served = Vec::new();
+        for (header, range) in batches(records).map_while(Result::ok) {
+            match txn_of(&header) {
+                Some(_) => served.extend(self.marker(FILLER_PRODUCER, header.last_offset())),
+                None => served.extend_from_slice(&records[range]),
+            }
+        }
+        *records = served.into();
+        Some(first)
+    }
+
+    fn fill(&self, mut hole: Range<Offset>) -> Bytes {
+        let mut served = Vec::new();
+        for txn in self.aborted_between(hole.start, hole.end) {
+            if hole.contains(&txn.marker) && !txn.is_withheld() {
+                if txn.marker > hole.start {
+                    served.extend(self.marker(FILLER_PRODUCER, txn.marker.plus(-1)));
+                }
+                served.extend(self.marker(txn.producer_id, txn.marker));
+                hole.start = txn.marker.plus(1);
+            }
+        }
+        if !hole.is_empty() {
+            served.extend(self.marker(FILLER_PRODUCER, hole.end.plus(-1)));
+        }
+        served.into()
+    }
+
+    fn had_short_files(&self) -> bool {
+        self.damage.had_short_files
+    }
+}
+
+impl PartitionLog {
+    /// Withholds the open transactions, because a hole begins at the log's end.
+    pub(super) fn withhold_open(&mut self) {
+        for (producer_id, first) in self.producers.abandon_open() {
+            let txn = AbortedTxn { producer_id, first, marker: self.log_end, stable: AbortedTxn::WITHHELD };
+            self.active_mut().aborted.push(txn);
+            self.damage.withheld.push(txn);
+        }
+    }
+
+    /// A filler, or the abort marker of a real producer.
+    fn marker(&self, producer: ProducerId, offset: Offset) -> Vec<u8> {
+        let marker = TxnMarker { commit: producer == FILLER_PRODUCER, coordinator_epoch: 0 };
+        let mut batch = marker.batch(0, producer, ProducerEpoch(0)).to_vec();
+        set_base_offset(&mut batch, offset);
+        if let Some(epoch) = self.epoch_at(offset) {
+            set_leader_epoch(&mut batch, epoch);
+        }
+        batch
+    }
+}
