@@ -35,7 +35,8 @@ export function casesOf(kinds, brokers) {
 
 /**
  * @param {{ brokers: number, before: Buffer, after: Buffer | null, warnings: string[], salvaged: () => Promise<string[]>,
- *   found: { refusal?: string, names?: string[], ends?: object, committed?: string, unreported?: unknown[] } }} outcome
+ *   found: { refusal?: string, names?: string[], ends?: object, committed?: string, unreported?: unknown[],
+ *   losses?: unknown[] } }} outcome
  *   before and after: the damaged file or row
  */
 export async function assertOnlyDamageIsLost({ brokers, before, after, found, warnings, salvaged }) {
@@ -49,7 +50,7 @@ export async function assertOnlyDamageIsLost({ brokers, before, after, found, wa
     for (const [topic] of lost) assert.match(warnings.join('\n'), new RegExp(`${topic}-0 at offset \\d`))
     if (brokers > 1 || !before.includes('the-readers')) assert.equal(found.committed, '2')
   }
-  if (brokers > 1) return assert.deepEqual(lost, [])
+  if (brokers > 1) return assert.deepEqual([lost, found.losses ?? []], [[], []])
   const strangers = lost.filter((record) => !before.includes(nameOf(...record)))
   assert.deepEqual(strangers, [], 'these were stored elsewhere')
   // The damage may be in a batch, but outside of its value.

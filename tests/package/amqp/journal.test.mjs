@@ -64,7 +64,10 @@ test('a flipped bit costs one batch, a foreign record nothing, and both are repo
   )
   assert.match(queues.damage[0].message, /^offsets \d+ to \d+ of __queues are damaged/)
 
-  await assert.rejects(cluster.snapshot(), /CORRUPT_MESSAGE.*__queues.*use salvage/)
+  const [{ from, to }] = queues.damage
+  await until('the loss is listed', () => cluster.losses().length > 0)
+  assert.deepEqual(cluster.losses(), [{ topic: '__queues', partition: 0, from, to }])
+  await cluster.snapshot()
 
   const reports = []
   queues.on('damage', ({ kind, from, to }) => reports.push([kind, from, to]))

@@ -1,6 +1,7 @@
 // Damaged storage: the damage is found and reported with its offsets, and no wrong record is ever read.
 import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { openPage } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 /** A page with the tools. @param {import('node:test').TestContext} t */
@@ -11,7 +12,7 @@ async function start(t) {
   await page.evaluate(async () => {
     Object.assign(globalThis, { tools: await import('/pages/recovery.js') })
   })
-  return { site, page }
+  return { site, browser, page }
 }
 
 /** @param {number} from @param {number} to */
@@ -48,7 +49,7 @@ for (const [what, how] of /** @type {const} */ ([
       assert.deepEqual([topic, partition], ['orders', 0])
       // Some batches of the chunk may be intact.
       assert.ok(from >= outcome.at && from < to && to <= outcome.at + 30, `${from} to ${to} of chunk ${outcome.at}`)
-      assert.deepEqual([outcome.before.error, outcome.before.found], ['CORRUPT_MESSAGE', numbers(0, from)])
+      assert.deepEqual([outcome.before.error, outcome.before.found], [null, [...numbers(0, from), ...numbers(to, 300)]])
       assert.deepEqual([outcome.after.error, outcome.after.found], [null, numbers(to, 310)])
     },
   )
@@ -77,10 +78,10 @@ testMore(
 )
 
 test(
-  'a closed segment that lost a chunk, on the only replica: reads there fail and say where, all others are served',
+  'a closed segment that lost a chunk, on the only replica: consumers read on, and the loss is shown until it is accepted',
   { timeout: 120_000 },
   async (t) => {
-    const { page } = await start(t)
+    const { site, browser, page } = await start(t)
     const outcome = await page.evaluate(async () => {
       const { tools } = /** @type {any} */ (globalThis)
       const options = await tools.storeOrders([{ name: 'segment.bytes', value: '50000' }])
@@ -94,14 +95,26 @@ test(
       const before = await tools.readFrom(again, 'orders', 0)
       const told = await tools.toldOf(events, 'logDamaged')
       const after = await tools.readFrom(again, 'orders', told[0]?.to ?? 0)
+      await again
+        .kafka()
+        .admin()
+        .deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '250' }] })
       await again.close()
-      return { told, before, after }
+      const { missing } = await tools.salvage({ name: again.name })
+      return { told, before, after, missing, name: again.name }
     })
     const [{ topic, partition, from, to }, ...more] = outcome.told
     assert.deepEqual([topic, partition, more], ['orders', 0, []])
     assert.ok(from >= 100 && to > from && to < 200, `from ${from} to ${to}`)
-    assert.deepEqual([outcome.before.error, outcome.before.found], ['CORRUPT_MESSAGE', numbers(0, from)])
+    assert.deepEqual([outcome.before.error, outcome.before.found], [null, [...numbers(0, from), ...numbers(to, 300)]])
     assert.deepEqual([outcome.after.error, outcome.after.found], [null, numbers(to, 300)])
+    assert.deepEqual(outcome.missing, [{ topic, partition, from: String(from), to: String(to) }])
+
+    const owner = await openPage(browser, site, { query: `lang=en&name=${outcome.name}` })
+    const guest = await openPage(browser, site, { query: `lang=ko&name=${outcome.name}` })
+    assert.match(await owner.locator('[data-lost]').innerText(), new RegExp(`offsets ${from} to ${to - 1} are missing`))
+    await guest.getByRole('button', { name: '유실 수락' }).click()
+    for (const tab of [owner, guest]) await tab.locator('[data-lost]').waitFor({ state: 'detached' })
   },
 )
 

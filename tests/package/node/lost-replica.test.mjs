@@ -43,6 +43,10 @@ test('records, offsets and queues survive while any one broker keeps its folder'
     for (const id of deleted) assert.match(warnings, new RegExp(`broker ${id}.*storage is empty`))
     for (const id of deleted) assert.match(warnings, new RegExp(`broker ${id} has lost all records of single-\\d`))
     assert.doesNotMatch(warnings, /records of orders/)
+    assert.deepEqual(
+      (await cluster.acceptLoss()).map(({ topic, to }) => [topic, to]),
+      deleted.map(() => ['single', null]),
+    )
   }
 })
 

@@ -38,24 +38,20 @@ async function read(cluster) {
   const readTopic = async (topic) => {
     const [{ low, high }] = await kafka.admin().fetchTopicOffsets(topic)
     ends[topic] = Number(high)
-    for (let from = Number(low); from < ends[topic];) {
-      const [consumer, first] = [kafka.consumer({ topic, from }), from]
-      await new Promise((resolve, reject) => {
-        const eachMessage = async ({ message }) => {
-          const value = new TextDecoder().decode(message.value)
-          const [name, of, offset] = /^<(\w+) (\d+)>/.exec(value)
-          names.push(value === valueOf(of, Number(offset)) ? name : `changed: ${name}`)
-          from = Number(message.offset) + 1
-          if (from === ends[topic]) resolve(undefined)
-        }
-        consumer.on('consumer.crash', ({ payload: { error } }) =>
-          (/CORRUPT_MESSAGE/.test(error.message) ? resolve : reject)(error),
-        )
-        consumer.run({ eachMessage }).catch(reject)
-      })
-      await consumer.disconnect()
-      if (from === first) from++
-    }
+    // The last records may be lost, so a new one marks the end.
+    await kafka.producer().send({ topic, messages: [{ value: 'end' }] })
+    const consumer = kafka.consumer({ topic, from: Number(low) })
+    await new Promise((resolve, reject) => {
+      const eachMessage = async ({ message }) => {
+        const value = new TextDecoder().decode(message.value)
+        if (value === 'end') return resolve(undefined)
+        const [name, of, offset] = /^<(\w+) (\d+)>/.exec(value)
+        names.push(value === valueOf(of, Number(offset)) ? name : `changed: ${name}`)
+      }
+      consumer.on('consumer.crash', ({ payload }) => reject(payload.error))
+      consumer.run({ eachMessage }).catch(reject)
+    })
+    await consumer.disconnect()
   }
   await Promise.all((await kafka.admin().listTopics()).filter((topic) => !topic.startsWith('__')).map(readTopic))
   return { names, ends }
@@ -76,11 +72,13 @@ export async function served({ createCluster }, options) {
     // Events come in their own time.
     const isKnown = (topic, offset) =>
       found.names.includes(nameOf(topic, offset)) ||
-      holes.some((hole) => hole.topic === topic && hole.from <= offset && offset < (hole.to ?? hole.from + 1))
+      [holes, cluster.losses()].every((list) =>
+        list.some((hole) => hole.topic === topic && hole.from <= offset && offset < (hole.to ?? hole.from + 1)),
+      )
     const unreported = () => records().filter(([topic, offset]) => !isKnown(topic, offset))
     for (const end = Date.now() + 10_000; unreported().length > 0 && Date.now() < end;)
       await new Promise((resolve) => setTimeout(resolve, 20))
-    return { ...found, committed: group.partitions[0].offset, unreported: unreported() }
+    return { ...found, committed: group.partitions[0].offset, unreported: unreported(), losses: cluster.losses() }
   } finally {
     await cluster.close()
   }

@@ -1,6 +1,8 @@
 // Damages a broker's storage, as disks and crashes do.
 import { open } from './scenario.js'
 
+export { salvage } from '/sdk/index.js'
+
 const text = new TextDecoder()
 
 /** A cluster, with all its events in `events`. */

@@ -3,6 +3,7 @@ import { html } from 'lit'
 import { download } from '../download.js'
 import { explain, t } from '../i18n/index.js'
 import { salvageLive } from '../source/live.js'
+import { missingText } from './lost-records.js'
 
 /** Resolves with the report to show. @param {string} cluster */
 export async function downloadSalvaged(cluster) {
@@ -14,14 +15,7 @@ export async function downloadSalvaged(cluster) {
   })
   const name = `${cluster}-salvaged.zip`
   download(name, new Blob(parts))
-  const losses = [
-    ...missing.map(({ topic, partition, from, to }) =>
-      to === null
-        ? t('start.salvaged.end', { topic, partition, from })
-        : t('start.salvaged.gap', { topic, partition, from, last: String(Number(to) - 1) }),
-    ),
-    ...warnings.map((coded) => explain({ coded })),
-  ]
+  const losses = [...missing.map(missingText), ...warnings.map((coded) => explain({ coded }))]
   return html`<p>${t('start.salvaged', { name, topics, records, groups })}</p>
     <p><strong>${t(complete ? 'start.salvaged.complete' : 'start.salvaged.incomplete')}</strong></p>
     <ul>

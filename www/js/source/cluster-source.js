@@ -21,6 +21,7 @@
  * @property {Map<string, Group>} groups
  * @property {Map<string, Transaction>} transactions by transactional id
  * @property {Map<string, LinkFaults>} links by `from>to`; a direction without faults may be absent
+ * @property {import('../../sdk/index.js').Loss[]} [losses]
  *
  * @typedef {object} ClusterSource
  * @property {string} name
@@ -45,6 +46,7 @@
  * @property {(id: number) => Promise<void>} stop
  * @property {(id: number) => Promise<void>} start
  * @property {() => Promise<number>} addBroker
+ * @property {() => Promise<unknown>} [acceptLoss] only if it reports losses
  * @property {(id: number, options?: { signal?: AbortSignal }) => Promise<void>} decommission
  * @property {(from: number, to: number, faults: Partial<LinkFaults>) => void} setLink one direction
  * @property {(options: { topic: string, partition: number, offset?: number, maxBytes?: number, timeout?: number,

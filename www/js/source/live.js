@@ -53,8 +53,8 @@ class LiveSource {
   }
 
   snapshot() {
-    const { brokers, controller, topics, groups, transactions, links } = this.cluster.model
-    return structuredClone({ brokers, controller, topics, groups, transactions, links })
+    const { brokers, controller, topics, groups, transactions, links, losses } = this.cluster.model
+    return structuredClone({ brokers, controller, topics, groups, transactions, links, losses })
   }
 
   get role() {
@@ -85,6 +85,9 @@ class LiveSource {
   /** @type {ClusterSource['start']} */
   start(id) {
     return this.cluster.start(id)
+  }
+  acceptLoss() {
+    return this.cluster.acceptLoss()
   }
   addBroker() {
     return this.cluster.addBroker()

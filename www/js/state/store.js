@@ -53,6 +53,8 @@ const TOUCHES = {
   storageFull: ['brokers'],
   storageHasRoom: ['brokers'],
   storageRecovered: ['brokers'],
+  dataLost: ['brokers'],
+  lossAccepted: ['brokers'],
   topicCreated: ['topics'],
   topicDeleted: ['topics', 'configs', 'progress', 'transactions'],
   configChanged: ['configs'],
@@ -283,8 +285,8 @@ export class Store {
   }
 
   #take() {
-    const { brokers, controller, topics, groups, transactions, links } = this.source.snapshot()
-    Object.assign(this.model, { brokers, controller })
+    const { brokers, controller, topics, groups, transactions, links, losses = [] } = this.source.snapshot()
+    Object.assign(this.model, { brokers, controller, losses })
     // A coordinator reports its groups or transactions when it has loaded them, which may be later.
     const kept = this.restarting ? this.model : { groups: [], transactions: [] }
     this.restarting &&= this.#isSilent()

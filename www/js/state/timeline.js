@@ -139,6 +139,10 @@ export function inWords(event, at) {
       return grouped(event, reason)
     case 'deadLettersLost':
       return words('deadLettersLost', { group: event.group, place, count: event.count, reason }, 'bad')
+    case 'dataLost':
+      return words('dataLost', { place, from }, 'bad')
+    case 'lossAccepted':
+      return words('lossAccepted', {})
     case 'storageFailed':
       return words('storageFailed', { reason }, 'bad')
     case 'storageRecovered':

@@ -1,4 +1,5 @@
 // A model of the cluster, built from events alone. The page draws it without asking the brokers.
+import { covers } from './losses.js'
 
 /**
  * @typedef {{ id: number, state: 'starting'|'running'|'stopping'|'stopped'|'crashed',
@@ -64,6 +65,8 @@ export class ClusterModel {
     this.transactions = new Map()
     /** @type {Map<string, { cut: boolean, delayMs: number, lossRatio: number }>} Faults of links, by `from>to`. */
     this.links = new Map()
+    /** @type {import('../events.js').Loss[]} Those that the user has not accepted. */
+    this.losses = []
     /**
      * The addresses of the brokers for clients outside the browser, through `npx tabmq attach`; null without it.
      * @type {string[] | null}
@@ -79,6 +82,7 @@ export class ClusterModel {
     this.groups.clear()
     this.transactions.clear()
     this.links.clear()
+    this.losses = []
     this.attached = null
   }
 
@@ -121,6 +125,14 @@ export class ClusterModel {
         break
       case 'storageRecovered':
         if (broker && !broker.storageFull) broker.storageProblem = undefined
+        break
+      case 'dataLost': {
+        const { topic, partition, from, to } = event
+        this.losses = [...this.losses.filter((known) => !covers(event, known)), { topic, partition, from, to }]
+        break
+      }
+      case 'lossAccepted':
+        this.losses = []
         break
       case 'quorumRole':
         if (broker) Object.assign(broker, { quorumRole: event.role, quorumEpoch: event.epoch })

@@ -55,7 +55,8 @@ async function withDatabases(name, work) {
       if (database.version > DATABASE_VERSION) throw newer(database)
       brokers.push({ id, rows: await rowsOf(database, values, failed) })
     }
-    if (brokers.length > 0) return await work({ brokers, read, failures })
+    if (brokers.length > 0)
+      return await work({ brokers, read, failures, catalog: await catalogOf(name).catch(() => undefined) })
     const [failure] = failures.values()
     throw (
       failure ??
@@ -63,6 +64,19 @@ async function withDatabases(name, work) {
     )
   } finally {
     for (const database of databases) database.close()
+  }
+}
+
+/** @param {string} name */
+async function catalogOf(name) {
+  const database = await openExisting(`tabmq/${name}`)
+  if (!database) return undefined
+  try {
+    return new TextDecoder().decode(
+      await inTime(resultOf(database.transaction('meta').objectStore('meta').get('cluster'))),
+    )
+  } finally {
+    database.close()
   }
 }
 

@@ -2,6 +2,7 @@
 import { salvageStored } from '../tabmq.js'
 import { JOURNAL_TOPIC, TabmqOptionError, abortSignal, anything, breaks, check, coded, func } from '../base/index.js'
 import { openModule, readFolder, storageRule } from '../platform/index.js'
+import { covers, unaccepted } from '../events/index.js'
 import { ZipWriter, checkSize } from '../zip/index.js'
 import { folderOf, joined, written } from '../files/index.js'
 import { checkOptions } from '../cluster/index.js'
@@ -18,6 +19,7 @@ import { readDatabases } from './databases.js'
  * @property {(blob: number, from: number, to: number) => Uint8Array | Promise<Uint8Array>} read the result lasts until
  *   the next call
  * @property {Map<string, unknown>} failures the errors of what could not be read, by its name
+ * @property {string} [catalog] as JSON, which may be damaged
  */
 /** @typedef {import('../index.js').SalvageOptions} Options */
 /**
@@ -78,6 +80,15 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
       ),
     )
   }
+  const losses = lossesIn(stored.catalog)
+  const isOwn = (/** @type {Found['missing'][0]} */ gap) => !losses.some((loss) => covers(loss, { to: null, ...gap }))
+  if (losses.length > 0)
+    warnings.push(
+      coded(
+        'lossNotAccepted',
+        'The cluster has reported lost records. To accept the loss, use `npx tabmq accept-loss DIR` or cluster.acceptLoss().',
+      ),
+    )
   const topics = contents.topics.filter(({ topic }) => topic !== JOURNAL_TOPIC)
   // The first batch may begin with deleted records.
   const counts = topics.flatMap(({ partitions }) =>
@@ -88,8 +99,21 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
     topics: topics.length,
     records: counts.reduce((sum, count) => sum + count, 0),
     groups: contents.groups.length,
-    missing: missing.map(({ from, to, ...place }) => ({ ...place, from: String(from), to: to?.toString() ?? null })),
+    missing: [...missing.filter(isOwn), ...losses].map(({ from, to, ...place }) => ({
+      ...place,
+      from: String(from),
+      to: to?.toString() ?? null,
+    })),
     warnings,
+  }
+}
+
+/** The logs may have been trimmed past these since. @param {Stored['catalog']} catalog */
+function lossesIn(catalog = '{}') {
+  try {
+    return unaccepted(JSON.parse(catalog).losses ?? [])
+  } catch {
+    return []
   }
 }
 

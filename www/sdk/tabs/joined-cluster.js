@@ -25,6 +25,7 @@ export const COMMANDS = Object.freeze({
   destroy: 60000,
   folderUsage: 10000,
   resetUsers: 35000,
+  acceptLoss: 35000,
   holdQueues: 10 * 60000,
 })
 

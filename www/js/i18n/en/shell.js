@@ -149,6 +149,10 @@ export default {
   'waiting.givenUp': 'Cancelled. A broker that already has the request may still carry it out.',
   'table.actions': 'Actions',
   'chart.highest': 'highest {value}',
+  'lost.title': 'Damaged storage has lost records.',
+  'lost.text': 'No replica has them. Consumers skip them, and all other records are still served.',
+  'lost.more': 'And {more} more.',
+  'lost.accept': 'Accept the loss',
   'full.title': 'Storage is full.',
   'full.text':
     'The browser stores no more for this site, so brokers refuse new records (KAFKA_STORAGE_ERROR) and producers wait. Consumers keep reading. Producing resumes by itself when there is room.',

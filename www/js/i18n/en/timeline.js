@@ -67,6 +67,8 @@ export default {
     one: 'group {group} lost the dead letter of {count} record of {place}: {reason}',
     other: 'group {group} lost the dead letters of {count} records of {place}: {reason}',
   },
+  'event.dataLost': '{place} has lost records, starting at offset {from}',
+  'event.lossAccepted': 'the loss of records was accepted',
   'event.storageRecovered': 'storage works again',
   'event.storageFailed': 'storage refused a write: {reason}',
   'event.refused': 'closed a connection: {reason}',

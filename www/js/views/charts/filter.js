@@ -27,6 +27,8 @@ export const KINDS = {
     'logCompactionStopped',
     'logRecovered',
     'logDamaged',
+    'dataLost',
+    'lossAccepted',
     'storageFailed',
     'storageFull',
     'storageHasRoom',

@@ -4,8 +4,10 @@ import { refuse } from './arguments.js'
 
 const [name, ...args] = process.argv.slice(2)
 if (name === 'attach') await (await import('./attach.js')).run(args)
+else if (name === 'accept-loss') await (await import('./accept-loss.js')).run(args)
 else if (name === 'migrate') await (await import('./migrate.js')).run(args)
 else if (name === 'pipe') await (await import('./pipe.js')).run(args)
 else if (name === 'salvage') await (await import('./salvage.js')).run(args)
 else if (name === undefined || name.startsWith('-')) await import('./cluster.js')
-else refuse(`Unknown command '${name}': there are attach, migrate, pipe and salvage. See npx tabmq --help`, 2)
+else
+  refuse(`Unknown command '${name}': there are accept-loss, attach, migrate, pipe and salvage. See npx tabmq --help`, 2)

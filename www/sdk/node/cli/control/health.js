@@ -1,4 +1,5 @@
 // The health check of the control port.
+import { lossLines } from '../../../events/index.js'
 import { Refusal } from './port.js'
 
 /** @typedef {Pick<import('../../../amqp.js').Queues, 'state' | 'reason'>} QueueState */
@@ -10,7 +11,8 @@ export function problemsOf(cluster, queues) {
     return state === 'running' ? [] : described(`broker ${id}`, state, reason)
   })
   if (queues && queues.state !== 'running') problems.push(described('the queue server', queues.state, queues.reason))
-  return problems
+  const remedy = 'To accept the loss, send POST /accept-loss to this port.'
+  return [...problems, ...lossLines(cluster.losses()).map((line) => `${line} ${remedy}`)]
 }
 
 /** @param {string[]} problems */

@@ -1,0 +1,41 @@
+// `npx tabmq accept-loss`: `cluster.acceptLoss()` for a data folder, without starting its brokers.
+import { allAccepted, lossLines, unaccepted } from '../../events/index.js'
+import { openFolder, readStored } from '../folder/data-folder.js'
+import { refuse } from './arguments.js'
+
+const HELP = `Accepts the losses that a cluster has reported, so that it is healthy again. No record is changed.
+
+    npx tabmq accept-loss DIR
+
+    DIR                the --data-dir of a cluster that does not run
+    --help             prints this
+
+For a running cluster, send POST /accept-loss to its control port.
+`
+
+/** @param {string[]} args */
+export async function run(args) {
+  if (args.includes('--help') || args.includes('-h')) return void process.stdout.write(HELP)
+  if (args.length !== 1 || args[0].startsWith('-')) refuse('Name one data folder. See npx tabmq accept-loss --help', 2)
+  const losses = await accept(args[0]).catch((error) => {
+    const running = `The cluster in ${args[0]} is running. Stop it first, or send POST /accept-loss to its control port.`
+    return refuse(error.name === 'TabmqClusterInUseError' ? running : error.message, 1)
+  })
+  for (const line of lossLines(losses)) console.log(line)
+  console.log(losses.length > 0 ? 'The loss is accepted.' : 'The cluster has reported no loss that is not accepted.')
+}
+
+/** @param {string} dataDir */
+async function accept(dataDir) {
+  if (!readStored(dataDir)) throw new Error(`The folder ${dataDir} has no cluster.`)
+  const closing = new AbortController()
+  try {
+    const folder = await openFolder(dataDir, closing.signal, false)
+    const catalog = JSON.parse(String(folder.catalog))
+    const losses = unaccepted(catalog.losses ?? [])
+    if (losses.length > 0) folder.save({ ...catalog, losses: allAccepted(catalog.losses) })
+    return losses
+  } finally {
+    closing.abort()
+  }
+}
