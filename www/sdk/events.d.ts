@@ -439,6 +439,10 @@ export interface ClusterEventFacts {
   }
   /** After `storageFailed`, this broker's storage has worked for some seconds. */
   storageRecovered: {}
+  /** No replica has these records. It replaces the losses that it includes, and comes at each opening until it is accepted. */
+  dataLost: Loss
+  /** `cluster.acceptLoss` has accepted all losses so far. */
+  lossAccepted: {}
   /** A broker was removed permanently. */
   brokerRemoved: {}
   /** The progress of `cluster.decommission`. */
@@ -476,6 +480,15 @@ export type ClusterEvent = {
     frequent?: true
   } & ClusterEventFacts[Type]
 }[keyof ClusterEventFacts]
+
+/** Offsets with records that are lost, or that are withheld because the outcome of their transaction is lost. */
+export interface Loss {
+  topic: string
+  partition: number
+  from: number
+  /** Exclusive; null if it is unknown. */
+  to: number | null
+}
 
 /** A reason or an error as data. Tell them apart by `code`: the English sentence may change in a release. */
 export interface Coded {

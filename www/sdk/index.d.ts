@@ -12,6 +12,7 @@ import type {
   ListenTo,
   ProducerEventPayloads,
   ProducerEvents,
+  Loss,
 } from './events.js'
 export type * from './events.js'
 
@@ -357,6 +358,10 @@ export interface Cluster extends AsyncDisposable {
    * `alterPartitionReassignments`.
    */
   addBroker(options?: WaitOptions): Promise<number>
+  /** The records that damaged storage has cost. They stay listed, also after a restart, until `acceptLoss`. */
+  losses(): Loss[]
+  /** Ends the reports of the present `losses`, and returns them. It changes no record. */
+  acceptLoss(): Promise<Loss[]>
   /**
    * `addVoter` makes a broker a voter of the quorum, which decides on the cluster's metadata; `removeVoter` makes it an
    * observer. Make one change at a time. It is committed when the call resolves. An even number of voters tolerates no

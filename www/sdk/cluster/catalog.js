@@ -26,6 +26,7 @@ const VERSION = 2
  * @property {number[]} gone brokers that have left, whose databases are still to be deleted
  * @property {Settings | null} settings null if no program has opened the cluster since they are stored
  * @property {Record<string, string>} [fromFiles] the configs among them that `--config-file` has set
+ * @property {import('../events/losses.js').StoredLoss[]} [losses]
  */
 
 /** @typedef {import('./settings.js').Settings} Settings */
@@ -35,6 +36,7 @@ export class Catalog {
   #epoch
   #folder
   /** @type {Stored} */ #stored
+  /** The last write. Losses are found at any time, also during another change. */ #saving = Promise.resolve()
 
   /**
    * @param {string} name @param {number | null} epoch the number of the ownership that writes; null for a cluster in
@@ -120,10 +122,19 @@ export class Catalog {
     return this.#stored.fromFiles
   }
 
+  get losses() {
+    return this.#stored.losses ?? []
+  }
+
+  /** @param {Stored['losses']} losses */
+  keepLosses(losses) {
+    return this.#save({ losses })
+  }
+
   /** Stores the settings, if they have changed. @param {Settings} settings @param {Stored['fromFiles']} fromFiles */
   async keep(settings, fromFiles) {
     const next = { ...this.#stored, settings, fromFiles }
-    if (JSON.stringify(next) !== JSON.stringify(this.#stored)) await this.#save(next)
+    if (JSON.stringify(next) !== JSON.stringify(this.#stored)) await this.#save({ settings, fromFiles })
   }
 
   /**
@@ -163,7 +174,7 @@ export class Catalog {
   /** Adds a broker. Returns its id, which no broker had before. */
   async add() {
     const { brokers, next } = this.#stored
-    await this.#save({ ...this.#stored, brokers: [...brokers, next], next: next + 1 })
+    await this.#save({ brokers: [...brokers, next], next: next + 1 })
     return next
   }
 
@@ -174,7 +185,6 @@ export class Catalog {
   async remove(id, voters) {
     const { brokers, gone } = this.#stored
     await this.#save({
-      ...this.#stored,
       voters,
       brokers: brokers.filter((other) => other !== id),
       gone: [...gone, id],
@@ -187,11 +197,18 @@ export class Catalog {
     for (const id of this.#stored.gone)
       if (this.#epoch !== null) await deleted(databaseOf(this.#name, id), `broker ${id}, which has left,`)
       else this.#folder?.deleteBroker(id)
-    await this.#save({ ...this.#stored, gone: [] })
+    await this.#save({ gone: [] })
+  }
+
+  /** @param {Partial<Stored>} changes */
+  #save(changes) {
+    const saved = this.#saving.then(() => this.#write({ ...this.#stored, ...changes }))
+    this.#saving = saved.catch(() => {})
+    return saved
   }
 
   /** @param {Stored} catalog */
-  async #save(catalog) {
+  async #write(catalog) {
     const epoch = this.#epoch
     if (epoch !== null) {
       const text = JSON.stringify({ ...catalog, checksum: checksumOf(catalog) })

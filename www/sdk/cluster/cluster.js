@@ -10,6 +10,7 @@ import { HOST_PREFIX, PORT } from './connections.js'
 import { Decommission } from './decommission.js'
 import { ExternalListener } from './external-listener.js'
 import { checkLink } from './links.js'
+import { Losses } from './losses.js'
 import { isReady, startAll, statesOf, untilFenced } from './opening.js'
 import { rereadFiles, settle } from './settings.js'
 import { checkReplicas } from './start-topics.js'
@@ -27,6 +28,7 @@ export class Cluster {
   /** The settings with which the brokers start. @type {import('./settings.js').Settings} */ #settings
   #workers
   #listener
+  #losses
   #feed
   #dataDeleted
   #host
@@ -59,7 +61,9 @@ export class Cluster {
     this.name = options.name
     this.model = feed.model
     this.pulse = pulseOf(options.name, epoch)
+    this.#losses = new Losses(this.#catalog, feed, this.#closing.signal, options)
     this.#workers = new Workers({
+      losses: this.#losses,
       url: options.workerUrl,
       module,
       feed,
@@ -95,6 +99,7 @@ export class Cluster {
       console.warn(`tabmq: there is no config '${name}' to remove`)
     const { brokers, topics = [], clusterId } = this.#options
     await this.#catalog.open(brokers, (count) => checkReplicas(topics, count), clusterId)
+    this.#losses.load()
     // Settings are stored once the brokers have started.
     if (this.#catalog.settings) this.#earlierBrokers = this.#catalog.brokers
     this.#catalog.watch(this.#dataDeleted, this.#closing.signal)
@@ -177,6 +182,10 @@ export class Cluster {
 
   brokers() {
     return this.#feed.brokers()
+  }
+
+  acceptLoss() {
+    return this.#losses.accept()
   }
 
   /** Crashes a broker: it ends at once. With `silent`, its connections stay open. @param {number} id */

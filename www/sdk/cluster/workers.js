@@ -71,14 +71,17 @@ export class Workers {
   #isVoter
   #fenced
   #dataDeleted
+  #losses
 
   /**
    * @param {{ url: string | URL | undefined, module: WebAssembly.Module, feed: import('../events/feed.js').Feed,
    *   pulse: string | null, isInMemory: boolean, closed: AbortSignal, configOf: (id: number) => object,
-   *   isVoter: (id: number) => boolean, fenced: () => void, dataDeleted: () => void }} parts url: of the workers'
+   *   isVoter: (id: number) => boolean, fenced: () => void, dataDeleted: () => void,
+   *   losses: import('./losses.js').Losses }} parts url: of the workers'
    *   script; the others as in `Cluster`
    */
-  constructor({ url, module, feed, pulse, isInMemory, closed, configOf, isVoter, fenced, dataDeleted }) {
+  constructor({ url, module, feed, pulse, isInMemory, closed, configOf, isVoter, fenced, dataDeleted, losses }) {
+    this.#losses = losses
     this.#url = url
     this.#module = module
     this.#feed = feed
@@ -204,7 +207,9 @@ export class Workers {
             break
           case 'events':
             this.#memory.set(id, data.memoryBytes)
-            for (const event of data.events) this.#feed.emit(Object.assign(event, { broker: id }))
+            for (const event of data.events)
+              if (event.type === 'logRecovered' && event.coded?.code === 'recordsMissing') this.#losses.note(id, event)
+              else this.#feed.emit(Object.assign(event, { broker: id }))
             break
         }
       }

@@ -178,6 +178,16 @@ export class ClusterTab {
     return this.#feed.brokers()
   }
 
+  /** @type {Api['losses']} */
+  losses() {
+    return structuredClone(this.#feed.model.losses)
+  }
+
+  /** @type {Api['acceptLoss']} */
+  async acceptLoss() {
+    return this.#ownership.command('acceptLoss')
+  }
+
   /**
    * Crashes a broker by terminating its worker. With `silent`, its connections stay open.
    * @type {Api['kill']}

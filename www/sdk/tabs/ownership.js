@@ -303,6 +303,7 @@ export class Ownership {
       kill: (id, options) => cluster.kill(id, options),
       stop: (id) => cluster.stop(id),
       start: (id) => cluster.start(id),
+      acceptLoss: () => cluster.acceptLoss(),
       addBroker: () => cluster.addBroker(),
       decommission: (id) => cluster.decommission(id),
       setLink: (from, to, faults) => cluster.setLink(from, to, faults),
@@ -661,7 +662,7 @@ export class Ownership {
   /**
    * Lets the owner carry out one of joined-cluster.js's COMMANDS. Throws if no tab is the owner.
    * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' |
-   *   'pause' | 'resume' | 'detach' | 'holdQueues' | 'faults' | 'resetUsers'} name
+   *   'pause' | 'resume' | 'detach' | 'holdQueues' | 'faults' | 'resetUsers' | 'acceptLoss'} name
    * @param {...any} args
    */
   command(name, ...args) {

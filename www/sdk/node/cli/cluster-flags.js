@@ -76,10 +76,12 @@ To move to a real cluster:
     npx tabmq migrate SOURCE --to HOST:PORT
                        moves topics, offsets and queues to Apache Kafka or RabbitMQ
 
-If a data folder does not open:
+If a data folder is damaged:
 
     npx tabmq salvage DIR OUT.zip
                        writes what is readable into a snapshot, and lists what is missing
+    npx tabmq accept-loss DIR
+                       ends the reports of the records that it has lost
 `
 
 export const OPTIONS = /** @type {const} */ ({

@@ -41,7 +41,7 @@ export async function readFolder(given, work) {
   const version = Number(stored?.version)
   if (version > VERSION) reader.failures.set('tabmq.json', `it has version ${version}, so a newer tabmq may save more`)
   for (const id of ids) reader.addBroker(Number(id), join(path, `broker-${id}`))
-  const result = await work(reader)
+  const result = await work(Object.assign(reader, { catalog: JSON.stringify(stored?.catalog) }))
   await checkClosed()
   // A damaged cluster id would make every broker look foreign.
   const isWhole = stored?.catalog && stored.checksum === checksumOf(stored.catalog)

@@ -58,6 +58,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
       services: services.map((service) => ({ name: service.name, ...service.urls })),
     }),
     'GET /health': () => checkHealth(problemsOf(cluster, queues)),
+    'POST /accept-loss': async () => ({ accepted: await cluster.acceptLoss() }),
     'POST /reset': () => inTurn(reset),
     'GET /snapshot': () => inTurn(snapshotNow),
     'POST /restore': ({ file }) => file().then((bytes) => inTurn(() => cluster.restore(bytes))),
