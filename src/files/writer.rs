@@ -28,7 +28,6 @@ pub struct PartitionWriter {
     segment_bytes: u64,
     /// The next offset to write.
     next: Offset,
-    begun: bool,
     segment: Option<Segment>,
     epochs: Vec<EpochStart>,
     transactions: TxnIndex,
@@ -59,7 +58,6 @@ impl PartitionWriter {
             partition,
             segment_bytes,
             next: start,
-            begun: false,
             segment: None,
             epochs: Vec::new(),
             transactions: TxnIndex::default(),
@@ -140,10 +138,9 @@ impl PartitionWriter {
         if epoch >= LeaderEpoch(0) && self.epochs.last().is_none_or(|last| last.epoch < epoch) {
             self.epochs.push(EpochStart { epoch, start: base });
         }
-        // The first file is named after the log start offset, even if compaction has removed the record there.
+        // A file is named after the next offset, even if that record is gone: a gap between files looks like a lost file.
         let far = base.0 - self.next.0 > i64::from(i32::MAX / 2);
-        let name = if self.begun || far { base } else { base.min(self.next) };
-        self.begun = true;
+        let name = if far { base } else { base.min(self.next) };
         self.segment.get_or_insert_with(|| Segment::new(name)).note(header);
         self.next = header.next_offset();
     }

@@ -1,5 +1,5 @@
 //! Exports and imports topics in the page, in Kafka's file formats (`files`), through `client::BatchClient`.
-//! `www/sdk/files/topic-files.js` calls this module and stores the files; this module holds at most one response or one file in
+//! `www/sdk/files/` calls this module and stores the files; this module holds at most one response or one file in
 //! memory.
 
 use std::cell::{Cell, RefCell};
@@ -10,12 +10,16 @@ use js_sys::{Array, Float64Array, Object, Uint8Array};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use tabmq_base::types::{Offset, PartitionIndex, TopicName};
+use tabmq_base::types::{Offset, PartitionIndex, ProducerId, TopicName};
 use tabmq_client::{BatchCall, BatchClient, BatchReply, CopierCall, CopierReply, ReadBatches};
 use tabmq_files::{FileError, PartitionWriter, Piece, TopicReader};
+use tabmq_protocol::batch::batches;
 
 use super::client::{Engine, coded_object, set};
 use super::copier::CopierHost;
+
+/// The producer of the marker that a broker serves at the last offset of a hole.
+const FILLER: ProducerId = ProducerId(i64::MAX);
 
 #[wasm_bindgen]
 impl CopierHost {
@@ -28,11 +32,17 @@ impl CopierHost {
             segment_bytes: segment_bytes as u64,
             writer: RefCell::new(None),
             end: Cell::new(None),
+            read: Cell::new(None),
+            had_gap: Cell::new(false),
+            holes: RefCell::default(),
         }
     }
 }
 
 /// The export of one partition, from its log start to the high watermark at the first read.
+///
+/// If a read lacks offsets, compaction may have dropped their records for later ones. Those are committed below the high
+/// watermark of that read, which therefore becomes the end. So the export has a value for each key that is live at its end.
 #[wasm_bindgen]
 pub struct PartitionExport {
     engine: Rc<Engine<BatchClient>>,
@@ -41,6 +51,12 @@ pub struct PartitionExport {
     segment_bytes: u64,
     writer: RefCell<Option<PartitionWriter>>,
     end: Cell<Option<Offset>>,
+    /// The log start offset at the first read, and the next offset.
+    read: Cell<Option<(Offset, Offset)>>,
+    /// True if the last read lacked offsets.
+    had_gap: Cell<bool>,
+    /// The `[from, to]` of each hole in the last read.
+    holes: RefCell<Array>,
 }
 
 #[wasm_bindgen]
@@ -48,7 +64,7 @@ impl PartitionExport {
     /// The next `[path, bytes]`, to append to the file `path`. Undefined at the end.
     pub async fn next(&self) -> Result<Option<Array>, JsValue> {
         let writer = self.writer.borrow_mut().take();
-        let from = match (&writer, self.end.get()) {
+        let from = match (&writer, self.read.get()) {
             (Some(writer), _) => Some(writer.next_offset()),
             (None, None) => None,
             (None, Some(_)) => return Ok(None),
@@ -61,6 +77,7 @@ impl PartitionExport {
             return Ok(None);
         };
         let end = self.end.get().unwrap_or(high_watermark);
+        let end = self.note_gaps(&bytes, from, end, high_watermark);
         self.end.set(Some(end));
         let mut writer = writer.unwrap_or_else(|| {
             let partition = PartitionIndex(self.partition);
@@ -70,6 +87,8 @@ impl PartitionExport {
             let place = format!("{}-{} from offset {}", self.topic, self.partition, writer.next_offset());
             js_sys::Error::new(&format!("{place}: {error}"))
         })?;
+        let start = self.read.get().map_or(from, |(start, _)| start);
+        self.read.set(Some((start, writer.next_offset())));
         if writer.next_offset() >= end {
             pieces.extend(writer.finish());
         } else {
@@ -77,6 +96,46 @@ impl PartitionExport {
         }
         Ok(Some(pieces.iter().map(piece).collect()))
     }
+}
+
+impl PartitionExport {
+    /// Notes the offsets from `next` to `end` that have no record, and returns the new end.
+    fn note_gaps(&self, fetched: &Bytes, mut next: Offset, mut end: Offset, watermark: Offset) -> Offset {
+        self.had_gap.set(false);
+        for (header, _) in batches(fetched).map_while(Result::ok) {
+            let expected = std::mem::replace(&mut next, header.next_offset());
+            if expected >= end {
+                break;
+            }
+            if header.base_offset > expected || header.record_count <= header.last_offset_delta {
+                self.had_gap.set(true);
+                end = end.max(watermark);
+            }
+            if header.is_control() && header.producer_id == Some(FILLER) {
+                self.holes.borrow().push(&Array::of2(&(expected.0 as f64).into(), &(next.0 as f64).into()));
+            }
+        }
+        end
+    }
+}
+
+/// Returns `{ start, next, end, hadGap, holes }` after a read.
+#[wasm_bindgen(js_name = exportProgress)]
+pub fn export_progress(source: &PartitionExport) -> Object {
+    let (object, (start, next)) = (Object::new(), source.read.get().unwrap_or_default());
+    for (name, offset) in [("start", start), ("next", next), ("end", source.end.get().unwrap_or_default())] {
+        set(&object, name, &(offset.0 as f64).into());
+    }
+    set(&object, "hadGap", &source.had_gap.get().into());
+    set(&object, "holes", &source.holes.take());
+    object
+}
+
+/// Begins again at the log start offset, after a read has failed.
+#[wasm_bindgen(js_name = exportAgain)]
+pub fn export_again(source: &PartitionExport, keeps_end: bool) {
+    source.read.set(None);
+    source.end.set(source.end.get().filter(|_| keeps_end));
 }
 
 fn piece(piece: &Piece) -> JsValue {

@@ -115,6 +115,8 @@ testMore('a file that lacks a part, or differs from its manifest, is refused, al
   const { cluster, before, files, changed } = await saved(t)
   const asVersion2 = (manifest) => {
     manifest.version = 2
+    for (const field of ['positions', 'missing']) delete manifest[field]
+    for (const field of ['inherited', 'discarded']) delete manifest.topics[0][field]
     manifest.topics[0].partitions = manifest.topics[0].partitions.map(({ start, end }) => ({ start, end }))
     for (const group of manifest.groups) delete group.metadata
   }
@@ -146,7 +148,7 @@ testMore('a file that lacks a part, or differs from its manifest, is refused, al
     [first({ records: 4 }), /records: .* t: 4 ≠ 3/],
     [first({ bytes: 1 }), /bytes: .* t: 1 ≠ \d+/],
     [(manifest) => manifest.topics[0].partitions.pop(), /partitions: .* t: 1 ≠ 2/],
-    [(manifest) => Object.assign(manifest, { version: 7, news: true }), /version: made by a newer version/],
+    [(manifest) => Object.assign(manifest, { version: 8, news: true }), /version: made by a newer version/],
     ...[0, '3', null, 1.5].map((version) => [
       (manifest) => (manifest.version = version),
       /version: missing or invalid/,

@@ -13,8 +13,12 @@
 // type: `consumer`, or `share` for a share group. An unknown field is an error that names its place.
 //
 // Version 4 also has "positions": [{ "queue": 7, "topic": "orders", "partition": 0, "offset": 7 }] (positions.js).
-// Versions 5 and 6 have the same fields, and a journal of queues that may have version 2 or 3. A file without a journal is
-// written as version 3, which more releases read.
+// Versions 5 and 6 have the same fields, and a journal of queues that may have version 2 or 3.
+// Salvage writes version 6, or 3 without a journal, which more releases read.
+//
+// Version 7 also has "missing": [{ "topic": "orders", "partition": 0, "from": 5, "to": 7 }], the offsets that the cluster had
+// lost to damage. Each topic also has "inherited" (inherited-configs.js) and "discarded": the paths of files that were already
+// written when the log start offset overtook the export. A restore ignores those files.
 //
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
@@ -22,7 +26,7 @@ import { JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
 import { CHECKPOINT, directoryOf } from './segments.js'
 
 const FORMAT = 'tabmq cluster'
-const VERSION = 6
+const VERSION = 7
 const MANIFEST = 'manifest.json'
 const MANIFEST_BYTES_MAX = 64e6
 const FOLDER = 'topics/'
@@ -35,36 +39,43 @@ const FIELDS = [
 
 /**
  * @typedef {{ topic: string, replicationFactor: number, configs: Record<string, string>, partitions: { start: number,
- *   end: number, records?: number, bytes?: number }[] }} TopicEntry
+ *   end: number, records?: number, bytes?: number }[], inherited?: Record<string, string>, discarded?: string[] }} TopicEntry
  * @typedef {{ group: string, type: 'consumer' | 'share', configs: Record<string, string>, offsets: Record<string,
  *   Record<string, number>>, metadata: Record<string, Record<string, string>> }} GroupEntry
  * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[],
- *   positions: import('./positions.js').Position[] }} Manifest
+ *   positions: import('./positions.js').Position[], missing?: import('./holes.js').Hole[] }} Manifest
  * @typedef {import('./topic-files.js').Files} Files
  */
 
 /** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
 export function written({ positions, ...rest }) {
   const hasQueues = rest.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
-  const fields = hasQueues ? { version: VERSION, ...rest, positions } : { version: 3, ...rest }
+  const version = rest.missing ? VERSION : hasQueues ? 6 : 3
+  const fields = { version, ...rest, ...(version > 3 && { positions }) }
   const bytes = new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...fields }, null, 2))
-  parse(bytes)
+  parseManifest(bytes)
   return { [MANIFEST]: bytes }
 }
 
 /** The folder of a topic's files. @param {string} topic */
 export const folderOf = (topic) => `${FOLDER}${topic}/`
 
+/** The path of the manifest. @param {string[]} paths */
+export function manifestIn(paths) {
+  // Windows and macOS put an unpacked .zip into a folder, and pack that folder with it.
+  const found = paths.find((path) => path === MANIFEST || path.endsWith(`/${MANIFEST}`))
+  if (!found) throw failure('', 'wrong')
+  return found
+}
+
 /**
  * Reads the manifest, and returns it with each topic's files, by their path in the topic.
  * @param {Files} files @returns {{ manifest: Manifest, files: Record<string, Files> }}
  */
 export function read(files) {
-  // Windows and macOS put an unpacked .zip into a folder, and pack that folder with it.
-  const found = Object.keys(files).find((path) => path === MANIFEST || path.endsWith(`/${MANIFEST}`))
-  if (!found) throw failure('', 'wrong')
+  const found = manifestIn(Object.keys(files))
   const root = directoryOf(found)
-  const manifest = parse(files[found])
+  const manifest = parseManifest(files[found])
   /** @type {Record<string, Files>} */
   const byTopic = Object.fromEntries(manifest.topics.map(({ topic }) => [topic, {}]))
   for (const [path, bytes] of Object.entries(files)) {
@@ -73,8 +84,10 @@ export function read(files) {
     if (!Object.hasOwn(byTopic, topic)) throw new TabmqSnapshotError('stray', { file: path })
     byTopic[topic][path.slice((root + folderOf(topic)).length)] = bytes
   }
-  for (const { topic } of manifest.topics)
+  for (const { topic, discarded = [] } of manifest.topics) {
+    for (const path of discarded) delete byTopic[topic][path]
     if (Object.keys(byTopic[topic]).length === 0) throw failure(topic, 'noFiles', folderOf(topic))
+  }
   return { manifest, files: byTopic }
 }
 
@@ -109,7 +122,7 @@ export function compare({ topic, partitions }, index, files, facts) {
 const failure = (place, why, detail) => new TabmqSnapshotError(why, { file: MANIFEST, place, detail })
 
 /** @param {Files[string]} bytes @returns {Manifest} */
-function parse(bytes) {
+export function parseManifest(bytes) {
   if (bytes.length > MANIFEST_BYTES_MAX) throw failure('', 'large', `${MANIFEST_BYTES_MAX / 1e6} MB`)
   let found
   try {
@@ -121,18 +134,16 @@ function parse(bytes) {
   if (object(found, '').format !== FORMAT) throw failure('format', 'format')
   if (whole(found.version, 'version', 1) > VERSION) throw failure('version', 'version', String(found.version))
   const known = FIELDS[Math.min(found.version, 3) - 1]
-  const newer = found.version > 3 ? ['positions'] : []
+  const since = (/** @type {number} */ version, /** @type {string[]} */ ...names) =>
+    found.version >= version ? names : []
+  const newer = [...since(4, 'positions'), ...since(7, 'missing')]
   const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups', ...newer])
   /** The number of partitions of each topic. @type {Map<string, number>} */
   const counts = new Map()
   const topics = list(fields.topics, 'topics').map((one, index) => {
     const at = `topics[${index}]`
-    const { topic, replicationFactor, configs, partitions } = object(one, at, [
-      'topic',
-      'replicationFactor',
-      'configs',
-      'partitions',
-    ])
+    const names = ['topic', 'replicationFactor', 'configs', 'partitions', ...since(7, 'inherited', 'discarded')]
+    const { topic, replicationFactor, configs, partitions, inherited = {}, discarded = [] } = object(one, at, names)
     text(topic, `${at}.topic`)
     if (counts.has(topic)) throw failure(`${at}.topic`, 'twice', topic)
     if (list(partitions, `${at}.partitions`).length === 0) throw failure(`${at}.partitions`, 'wrong')
@@ -141,7 +152,9 @@ function parse(bytes) {
       for (const [name, value] of Object.entries(object(partition, `${at}.partitions[${number}]`, known.partition)))
         whole(value, `${at}.partitions[${number}].${name}`)
     whole(replicationFactor, `${at}.replicationFactor`, 1)
-    return { topic, configs: texts(configs, `${at}.configs`), replicationFactor, partitions }
+    texts(inherited, `${at}.inherited`)
+    for (const path of list(discarded, `${at}.discarded`)) text(path, `${at}.discarded`)
+    return { topic, configs: texts(configs, `${at}.configs`), inherited, replicationFactor, partitions, discarded }
   })
   const ids = new Set()
   const groups = list(fields.groups, 'groups').map((one, index) => {
@@ -175,7 +188,21 @@ function parse(bytes) {
     if (whole(partition, `${at}.partition`) >= Number(counts.get(topic))) throw failure(`${at}.partition`, 'wrong')
     return { queue: whole(queue, `${at}.queue`), topic, partition, offset: whole(offset, `${at}.offset`) }
   })
-  return { name: text(fields.name, 'name'), brokers: whole(fields.brokers, 'brokers'), topics, groups, positions }
+  const missing = (found.version > 6 ? list(fields.missing, 'missing') : []).map((one, index) => {
+    const { topic, partition, from, to } = object(one, `missing[${index}]`, ['topic', 'partition', 'from', 'to'])
+    if (/\p{Cc}/u.test(text(topic, `missing[${index}].topic`))) throw failure(`missing[${index}].topic`, 'wrong')
+    for (const [name, value] of Object.entries({ partition, from, to: to ?? 0 }))
+      whole(value, `missing[${index}].${name}`)
+    return one
+  })
+  return {
+    name: text(fields.name, 'name'),
+    brokers: whole(fields.brokers, 'brokers'),
+    topics,
+    groups,
+    positions,
+    missing,
+  }
 }
 
 /** @param {any} value @param {string} place @param {string[]} [fields] those there are; all when it is left out */

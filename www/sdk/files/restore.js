@@ -13,6 +13,9 @@ import {
 import { sleep } from '../platform/index.js'
 import { unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
+import { FILES, KEPT_FOREVER } from './command-keys.js'
+import { warnOfHoles } from './holes.js'
+import { configsToRestore } from './inherited-configs.js'
 import { compare, folderOf, read } from './manifest.js'
 import { replaceableTopics } from './replaceable-topics.js'
 import { forWasm } from './segments.js'
@@ -39,28 +42,21 @@ const POSITIONS_AT_ONCE = 5000
 /** The longest wait for a broker to learn of new configs, and the pause between two looks, in ms. */
 const [LEARN_MS, LOOK_MS] = [2000, 1]
 
-/** The files of a snapshot that stay on the disk, for `restore` in place of the .zip. Their checksums are checked. */
-export class UnpackedSnapshot {
-  /** @param {import('./topic-files.js').Files} files */
-  constructor(files) {
-    this.files = files
-  }
-}
-
 /**
- * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Uint8Array | UnpackedSnapshot} file @param {unknown} given
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+ * @param {Uint8Array & { [FILES]?: Topic['files'] }} file or an `UnpackedSnapshot`
+ * @param {import('../index.js').SnapshotOptions & { [KEPT_FOREVER]?: (topics: string[]) => void }} given
  * @param {import('./snapshot.js').HoldQueues} holdQueues
  * @param {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
  * @param {import('./unfinished.js').UnfinishedRestores} unfinished
  */
 export function restore(cluster, file, given, holdQueues, startTopics, unfinished) {
-  if (tagOf(file) !== 'Uint8Array' && !(file instanceof UnpackedSnapshot))
-    throw new TabmqOptionError('file', 'must be a Uint8Array')
+  if (tagOf(file) !== 'Uint8Array' && !file?.[FILES]) throw new TabmqOptionError('file', 'must be a Uint8Array')
   return withAdmin(cluster, given, (tools) => unfinished.alone(() => run(tools), tools.signal))
 
   /** @param {Parameters<Parameters<typeof withAdmin>[2]>[0]} tools */
   async function run({ admin, signal, tell }) {
-    const { manifest, files } = read(file instanceof UnpackedSnapshot ? file.files : await unzipped(file, signal))
+    const { manifest, files } = read(file[FILES] ?? (await unzipped(file, signal)))
     const existing = new Set(await admin.listTopics())
     const both = new Set(manifest.topics.map(({ topic }) => topic).filter((topic) => existing.has(topic)))
     const replaced = await unwritten(admin, await replaceableTopics(cluster, admin, startTopics, both))
@@ -78,7 +74,7 @@ export function restore(cluster, file, given, holdQueues, startTopics, unfinishe
       tell('checking', topic, index, 2 * count)
       // Before version 3, only a gap shows that a segment is missing.
       const isDense = partitions[0].bytes === undefined && !configs['cleanup.policy']?.includes('compact')
-      const ignoresIndexes = file instanceof UnpackedSnapshot
+      const ignoresIndexes = FILES in file
       const facts = await checkFiles(files[topic], { signal, isDense, ignoresIndexes }).catch((error) => {
         // A person can open the .zip, and find the file by this path.
         if (error instanceof TabmqFileError && error.coded) {
@@ -88,7 +84,7 @@ export function restore(cluster, file, given, holdQueues, startTopics, unfinishe
         throw error
       })
       compare(entry, index, files[topic], facts)
-      topics.push({ ...entry, files: files[topic], facts })
+      topics.push({ ...entry, configs: configsToRestore({ ...entry, facts }), files: files[topic], facts })
     }
     const began = Date.now()
     const write = () => unfinished.recorded(admin, () => planOf(admin, topics, manifest.groups, began), change)
@@ -104,7 +100,11 @@ export function restore(cluster, file, given, holdQueues, startTopics, unfinishe
         await restoring.groups(manifest.groups)
         const summary = await restoring.finish()
         await commit()
-        return summary
+        const kept = topics.filter(({ configs }) => !configs['retention.ms']).map(({ topic }) => topic)
+        if (kept.length > 0) given[KEPT_FOREVER]?.(kept)
+        const { missing = [] } = manifest
+        warnOfHoles('the snapshot', missing)
+        return missing.length > 0 ? { ...summary, missing } : summary
       } catch (error) {
         await restoring.undo(error)
         throw error

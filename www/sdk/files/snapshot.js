@@ -12,15 +12,24 @@ import {
   func,
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
-import { checkSize, pack } from '../zip/index.js'
+import { ZipWriter, checkCount, checkSize } from '../zip/index.js'
 import { ownConfigs, topicIdOf } from '../kafka/index.js'
-import { folderOf, written } from './manifest.js'
-import { positionsOf } from './positions.js'
-import { checkFiles, exportTopic } from './topic-files.js'
+import { WRITE } from './command-keys.js'
+import { readTopic } from './export.js'
+import { merged, warnOfHoles } from './holes.js'
+import { configsToSave } from './inherited-configs.js'
+import { written } from './manifest.js'
+import { Positions } from './positions.js'
+import { SavedPartition } from './saved-partition.js'
+import { joined } from './topic-files.js'
 import { RESTORE_TOPIC } from './unfinished.js'
 
 /** An export of a small topic mostly waits. */
 const TOPICS_AT_ONCE = 16
+/** Topics with more bytes than this take turns, because each holds a file in memory. */
+const SMALL_BYTES = 256 << 10
+/** Of a file in a streamed snapshot. */
+const FILE_BYTES_MAX = 2 << 20
 const NAME = 'the snapshot'
 const OPTIONS = { signal: abortSignal, onProgress: func }
 /** The time in which a committed transaction must have its markers, and the pause between two looks, in ms. */
@@ -28,6 +37,7 @@ const [MARKERS_MS, LOOK_MS] = [30000, 2]
 
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
 /** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
+/** @typedef {import('./saved-partition.js').Output} Output */
 /** @typedef {{ partition: number, offset: string, metadata?: string | null }} Commit */
 /**
  * Runs `work` while the queue server is held, in whichever tab it runs. Resolves when the server runs again. `isEmpty`:
@@ -68,93 +78,82 @@ export function takeSnapshot(cluster, given, holdQueues) {
     await markersWritten(admin, signal ?? cluster.closed)
     const groups = await groupsOf(admin)
     await markersWritten(admin, signal ?? cluster.closed)
-    // The journal has positions in topics, as groups do. The server waits, because it would delete records that it has
-    // written again behind the end of the export.
-    const journal =
-      ids.has(JOURNAL_TOPIC) &&
-      (await holdQueues('pause', () =>
-        exportEntry(cluster, { topic: JOURNAL_TOPIC, id: ids.get(JOURNAL_TOPIC), signal }, (bytes) =>
-          withinLimits(() => checkSize(NAME, bytes, 0)),
-        ),
-      ))
+    /** @type {Uint8Array[]} */ const parts = []
+    const isStreamed = WRITE in given
+    const zip = new ZipWriter(given[WRITE] ?? ((bytes) => parts.push(bytes)))
+    const checkLimits = () => withinLimits(() => (isStreamed ? checkCount : checkSize)(NAME, zip.size, zip.count))
+    /** @type {Output['add']} */
+    const add = (path, bytes) => zip.add(path, bytes).then(checkLimits)
+    /** @type {Promise<unknown>} */ let lastLarge = Promise.resolve()
+    /** @param {string} topic @param {Positions} [positions] */
+    const save = (topic, positions) => {
+      let size = 0
+      /** @type {Output['grow']} */
+      const grow = (bytes) => {
+        if (size > SMALL_BYTES || (size += bytes) <= SMALL_BYTES) return undefined
+        const turn = lastLarge
+        lastLarge = saving
+        return turn
+      }
+      const which = { topic, id: ids.get(topic), fileBytesMax: isStreamed ? FILE_BYTES_MAX : Infinity }
+      const saving = saveTopic(cluster, which, { add, grow, positions, signal })
+      return saving
+    }
+    // The journal has positions in topics, as groups do. The server waits, because it can trim its journal faster than
+    // an export follows.
+    const positions = new Positions(ids)
+    const results = ids.has(JOURNAL_TOPIC) ? [await holdQueues('pause', () => save(JOURNAL_TOPIC, positions))] : []
     const names = (await admin.listTopics()).sort()
     checkNoRestore(names)
-    /** @type {Record<string, Uint8Array>} */
-    const files = {}
-    /** @type {import('./manifest.js').TopicEntry[]} */
-    const topics = []
-    let [size, count] = [0, 0]
-    const add = (/** @type {Awaited<ReturnType<typeof exportEntry>>} */ { entry, own }) => {
-      topics.push(entry)
-      for (const [path, bytes] of Object.entries(own)) {
-        files[folderOf(entry.topic) + path] = bytes
-        size += bytes.length
-        count++
-      }
-    }
-    if (journal) add(journal)
     for (let first = 0; first < names.length; first += TOPICS_AT_ONCE) {
-      const some = names.slice(first, first + TOPICS_AT_ONCE)
-      const sizes = some.map(() => 0)
-      const exports = some.map(async (topic, at) => {
+      const exports = names.slice(first, first + TOPICS_AT_ONCE).map(async (topic, at) => {
         tell('exporting', topic, first + at, names.length)
-        return exportEntry(cluster, { topic, id: ids.get(topic), signal }, (bytes) => {
-          sizes[at] = bytes
-          const total = sizes.reduce((sum, one) => sum + one, size)
-          withinLimits(() => checkSize(NAME, total, count))
-        })
+        return save(topic)
       })
       // No export goes on after a failure has been reported.
       await Promise.allSettled(exports)
-      for (const exported of await Promise.all(exports)) add(exported)
+      results.push(...(await Promise.all(exports)))
     }
     const saved = new Set(names)
     for (const byTopic of groups.flatMap(({ offsets, metadata }) => [offsets, metadata]))
       for (const topic of Object.keys(byTopic)) if (!saved.has(topic)) delete byTopic[topic]
-    const savedIds = new Map([...ids].filter(([topic]) => saved.has(topic)))
-    const positions = journal && savedIds.size > 0 ? await positionsOf(journal.own, savedIds, signal) : []
-    const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, topics, groups, positions })
-    return withinLimits(() => pack({ ...manifest, ...files }, NAME))
+    const topics = results.map(({ entry }) => entry)
+    // The cluster also remembers holes that its logs were trimmed beyond.
+    const missing = merged([...results.flatMap(({ holes }) => holes), ...(cluster.losses?.() ?? [])])
+    const contents = { topics, groups, positions: positions.within(saved), missing }
+    const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, ...contents })
+    for (const [path, bytes] of Object.entries(manifest)) await add(path, bytes.slice())
+    await zip.end()
+    checkLimits()
+    warnOfHoles(NAME, missing)
+    return joined(parts)
   })
 }
 
 /**
- * A topic's files, and its entry in the manifest. It has an admin of its own, because an admin keeps asking for the metadata
- * of all topics that it has used.
+ * Writes a topic's files, and resolves with its entry in the manifest. It has an admin of its own, because an admin keeps
+ * asking for the metadata of all topics that it has used.
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
- * @param {{ topic: string, id: string | undefined, signal?: AbortSignal }} which id: the topic's when the snapshot began
- * @param {(bytes: number) => void} grown
+ * @param {{ topic: string, id: string | undefined, fileBytesMax: number }} which id: the topic's when the snapshot began
+ * @param {Output} output
  */
-function exportEntry(cluster, { topic, id, signal }, grown) {
+function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
   return withAdmin(cluster, {}, async ({ admin }) => {
-    const found = await admin.listOffsets({ topic, at: 'logStart' })
-    const starts = new Map(found.map(({ partition, offset }) => [partition, Number(offset)]))
     const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: [topic] })).topics
-    const onProgress = (/** @type {{ bytes: number }} */ { bytes }) => grown(bytes)
-    const own = await exportTopic(cluster, topic, { signal, onProgress }).catch((error) => {
-      if (error.type === 'CORRUPT_MESSAGE')
-        error.message += '. A snapshot cannot leave out damaged records: close the cluster, and use salvage'
+    const replicationFactor = partitions[0].replicas.length
+    /** @type {Required<import('./manifest.js').TopicEntry>} */
+    const entry = { topic, replicationFactor, ...(await configsToSave(admin, topic)), partitions: [], discarded: [] }
+    const sinkOf = () => new SavedPartition(entry, output)
+    const holes = await readTopic(cluster, topic, { signal: output.signal, fileBytesMax }, sinkOf).catch((error) => {
+      if (error?.type === 'CORRUPT_MESSAGE')
+        error.message += '. Start the brokers that are down, which may have these records'
       throw error
     })
-    // What `restore` would refuse is refused here, while the cluster still exists.
-    const facts = await checkFiles(own, { signal })
-    /** @type {import('./manifest.js').TopicEntry} */
-    const entry = {
-      topic,
-      replicationFactor: partitions[0].replicas.length,
-      configs: await ownConfigs(admin, ConfigResourceTypes.TOPIC, topic),
-      partitions: facts.partitions.map(({ start, end, records, bytes }, partition) => ({
-        start: Math.max(start, starts.get(partition) ?? 0),
-        end,
-        records,
-        bytes,
-      })),
-    }
     if (id !== undefined && id !== (await topicIdOf(admin, topic)))
       throw new KafkaJSError(
         coded('deletedMeanwhile', "Topic '{topic}' was deleted during the snapshot: take another one", { topic }),
       )
-    return { entry, own }
+    return { entry, holes }
   })
 }
 

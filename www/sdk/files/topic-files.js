@@ -1,4 +1,4 @@
-// Export and import of a topic: Kafka's own files, over Kafka's protocol.
+// Import of a topic: Kafka's own files, over Kafka's protocol.
 import { FilesReader } from '../tabmq.js'
 import {
   DAY_MS,
@@ -22,13 +22,10 @@ import { countBelow, extentOf, forWasm, partsOf, piecesOf } from './segments.js'
 
 /** By path. @typedef {Record<string, import('../zip/format.js').Readable>} Files */
 
-const TOPIC_CONFIG = 2
 /** Partitions written at a time: each has a piece of a file in the wasm's memory. */
 const WRITERS = 4
 /** Kafka's default of max.message.bytes. */
 const BATCH_BYTES_DEFAULT = 1048588
-/** Kafka's default of segment.bytes. */
-const SEGMENT_BYTES_DEFAULT = 1 << 30
 /** The smallest default of segment.bytes, that of the profile `lab`. A segment takes no larger batch. */
 const SEGMENT_BYTES_LEAST = 4 << 20
 /** Kafka's default of message.timestamp.after.max.ms. */
@@ -36,49 +33,13 @@ const AHEAD_MS_DEFAULT = 3_600_000
 /** The largest value of a config in ms. */
 export const FOREVER = '9223372036854775807'
 const INDEX = /\/\d{20}\.(index|timeindex|txnindex)$/
-const TIMEOUT_MS = 30000
-const COMMON = { timeout: by(whole(100, DAY_MS), TIMEOUT_MS), signal: abortSignal, onProgress: func }
+export const TIMEOUT_MS = 30000
+export const COMMON = { timeout: by(whole(100, DAY_MS), TIMEOUT_MS), signal: abortSignal, onProgress: func }
 const IMPORT = {
   ...COMMON,
   replicationFactor: by(whole(-1, 32767), -1),
   configEntries: by(list, []),
   committedOnly: by(flag, false),
-}
-
-/**
- * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {any} given
- * @returns {Promise<Record<string, Uint8Array>>}
- */
-export async function exportTopic(cluster, topic, given) {
-  const options = check(given, COMMON)
-  checkName(topic)
-  return withClients(cluster, options, async (admin, copier) => {
-    const { signal, onProgress } = options
-    const {
-      topics: [{ partitions }],
-    } = await admin.fetchTopicMetadata({ topics: [topic] })
-    const {
-      resources: [{ configEntries }],
-    } = await admin.describeConfigs({ resources: [{ type: TOPIC_CONFIG, name: topic }] })
-    const segmentBytes = configEntries.find(({ configName }) => configName === 'segment.bytes')?.configValue
-    /** @type {Map<string, Uint8Array[]>} */
-    const files = new Map()
-    let bytes = 0
-    for (let partition = 0; partition < partitions.length; partition++) {
-      const source = copier.export(topic, partition, Number(segmentBytes ?? SEGMENT_BYTES_DEFAULT))
-      for (let pieces; (pieces = await asking(() => source.next(), signal));) {
-        for (const [path, piece] of pieces) {
-          const file = files.get(path) ?? []
-          files.set(path, file)
-          file.push(piece)
-          bytes += piece.length
-        }
-        onProgress?.({ partition, partitions: partitions.length, bytes })
-      }
-      source.free()
-    }
-    return Object.fromEntries([...files].map(([path, pieces]) => [path, joined(pieces)]))
-  })
 }
 
 /**
@@ -190,7 +151,7 @@ export async function checkTopicFiles(files, given = {}) {
  * @param {(admin: import('../kafka/admin/admin.js').Admin, copier: import('../tabmq.js').CopierHost, kafka: Kafka) => Promise<T>} work
  * @returns {Promise<T>}
  */
-async function withClients(cluster, { timeout }, work) {
+export async function withClients(cluster, { timeout }, work) {
   const kafka = cluster.kafka({ clientId: 'tabmq-files', requestTimeout: Math.min(timeout, 10000) })
   const admin = kafka.admin({ timeout })
   const { copier, close } = Kafka.openCopier(kafka, timeout)
@@ -275,7 +236,7 @@ function givenFiles(files) {
 }
 
 /** @param {unknown} topic */
-function checkName(topic) {
+export function checkName(topic) {
   if (typeof topic !== 'string' || topic === '') throw new TabmqOptionError('topic', 'must be a text')
 }
 

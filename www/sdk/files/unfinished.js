@@ -3,7 +3,7 @@
 import { ConfigResourceTypes, JOURNAL_TOPIC, TabmqSnapshotError, messageOf } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Admin, KEEP, askUntil, decodeBatches } from '../kafka/index.js'
-import { exportTopic } from './topic-files.js'
+import { exportTopic } from './export.js'
 
 export const RESTORE_TOPIC = '__tabmq_restore'
 /** Of each record, with the version of the format. */

@@ -62,7 +62,7 @@ function* filesOf(name, bytes) {
 export const entriesIn = (name, bytes) => inZip(name, () => listed(name, bytes, checkCount))
 
 /** @type {typeof checkSize} */
-function checkCount(name, _bytes, files = 0) {
+export function checkCount(name, _bytes, files = 0) {
   if (files > ENTRIES_MAX) throw new RangeError(`${name}: more than ${ENTRIES_MAX} files, which is the limit of a .zip`)
 }
 

@@ -4,6 +4,7 @@ import { ZipLayout } from './format.js'
 export class ZipWriter {
   #layout = new ZipLayout()
   #write
+  #last = Promise.resolve()
 
   /** @param {(bytes: Uint8Array<ArrayBuffer>) => unknown} write is awaited */
   constructor(write) {
@@ -20,10 +21,12 @@ export class ZipWriter {
     return this.#layout.count
   }
 
-  /** @param {string} path @param {Uint8Array<ArrayBuffer>} data */
-  async add(path, data) {
-    await this.#write(this.#layout.header(new TextEncoder().encode(path), data))
-    if (data.length > 0) await this.#write(data)
+  /** Calls may overlap. @param {string} path @param {Uint8Array<ArrayBuffer>} data */
+  add(path, data) {
+    return (this.#last = this.#last.then(async () => {
+      await this.#write(this.#layout.header(new TextEncoder().encode(path), data))
+      if (data.length > 0) await this.#write(data)
+    }))
   }
 
   async end() {

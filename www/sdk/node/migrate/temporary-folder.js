@@ -81,10 +81,7 @@ export class TemporaryFolder {
 
   /** Throws unless the disk has room, as far as it tells. @param {number} bytes */
   checkRoom(bytes) {
-    const free = freeBytes(this.path)
-    const inMb = (/** @type {number} */ count) => `${Math.ceil(count / 1e6)} MB`
-    if (free < bytes + SPARE_BYTES)
-      throw this.failure(new Error(`its disk has ${inMb(free)} free, but ${inMb(bytes + SPARE_BYTES)} are needed`))
+    checkRoom(this.#parent, bytes)
   }
 
   /** The error for a write that has failed. @param {Error} cause */
@@ -124,6 +121,14 @@ async function removeAbandoned(parent) {
   }
 }
 
+/** @param {string} parent the folder for temporary files @param {number} bytes */
+export function checkRoom(parent, bytes) {
+  const free = freeBytes(parent)
+  const inMb = (/** @type {number} */ count) => `${Math.ceil(count / 1e6)} MB`
+  if (free < bytes + SPARE_BYTES)
+    throw unusable(parent, new Error(`its disk has ${inMb(free)} free, but ${inMb(bytes + SPARE_BYTES)} are needed`))
+}
+
 /** @param {string} path */
 function freeBytes(path) {
   try {
@@ -135,7 +140,7 @@ function freeBytes(path) {
 }
 
 /** @param {string} parent @param {Error} cause */
-const unusable = (parent, cause) =>
+export const unusable = (parent, cause) =>
   new KafkaJSNonRetriableError(
     `The folder for temporary files, ${parent}, can't be used: ${cause.message}. Set TMPDIR to a folder with free space.`,
     { cause },

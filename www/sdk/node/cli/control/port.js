@@ -6,10 +6,10 @@ import { isLocalName, nameIn } from '../../ports/hosts.js'
 import { hostInUrl } from '../../ports/kafka/index.js'
 import { jsonText } from '../../config/json-text.js'
 import { Security, checkSecurity } from '../../security/index.js'
+import { Download } from './download.js'
 
 const HOST = '127.0.0.1'
 const JSON_BYTES_MAX = 1 << 16
-const SNAPSHOT_BYTES_MAX = 2 ** 31 - 1
 const CONNECTIONS_MAX = 1000
 
 /**
@@ -17,7 +17,8 @@ const CONNECTIONS_MAX = 1000
  * @property {number[]} ids the numbers in the path
  * @property {URLSearchParams} query
  * @property {AbortSignal} signal aborted when the client has gone
- * @property {() => Promise<Uint8Array>} file
+ * @property {import('node:http').IncomingMessage} request
+ * @property {Download['send']} download answers with a .zip
  * @property {<T>() => Promise<T>} json an empty body is an empty object
  * @typedef {Record<string, (call: Call) => unknown>} Routes by method and path, as in `POST /brokers/ID/kill`
  */
@@ -57,17 +58,18 @@ export async function openControlPort(routes, { port, users, tls }) {
   const server = security.createHttpServer({ headersTimeout: 10000 }, async (request, response) => {
     const gone = new AbortController()
     response.on('close', () => gone.abort())
-    const [status, result] = await answer(routes, request, gone.signal, logins).then(
+    response.setHeader('cache-control', 'no-store').setHeader('x-content-type-options', 'nosniff')
+    const [status, result] = await answer(routes, request, response, gone.signal, logins).then(
       (result) => [200, result ?? {}],
       (error) => [error.status ?? STATUS[error.name] ?? 500, { error: error.message }],
     )
-    const isFile = result instanceof Uint8Array
-    const body = isFile ? result : `${JSON.stringify(result)}\n`
+    // The rest of a refused body is dropped, so that the client gets the answer.
+    request.resume()
+    if (response.headersSent) return
+    const body = `${JSON.stringify(result)}\n`
     response.writeHead(status, {
-      'content-type': isFile ? 'application/zip' : 'application/json',
+      'content-type': 'application/json',
       'content-length': Buffer.byteLength(body),
-      'cache-control': 'no-store',
-      'x-content-type-options': 'nosniff',
       ...(result instanceof Located && { location: result.path }),
       ...(status === 401 && { 'www-authenticate': 'Basic realm="tabmq"' }),
     })
@@ -81,10 +83,11 @@ export async function openControlPort(routes, { port, users, tls }) {
 const digest = (login) => createHash('sha256').update(login).digest()
 
 /**
- * @param {Routes} routes @param {import('node:http').IncomingMessage} request @param {AbortSignal} signal
+ * @param {Routes} routes @param {import('node:http').IncomingMessage} request
+ * @param {import('node:http').ServerResponse} response @param {AbortSignal} signal
  * @param {Buffer[]} [logins]
  */
-async function answer(routes, request, signal, logins) {
+async function answer(routes, request, response, signal, logins) {
   const { host = '', origin, authorization = '', 'sec-fetch-site': site = 'none' } = request.headers
   if (!isLocalName(nameIn(host))) throw new Refusal(403, 'This host name is not admitted. Use 127.0.0.1 or localhost.')
   if (origin !== undefined || site !== 'none') throw new Refusal(403, "Web pages can't use this port.")
@@ -105,7 +108,8 @@ async function answer(routes, request, signal, logins) {
     ids: (path.match(/\d+/g) ?? []).map(Number),
     query: new URLSearchParams(query),
     signal,
-    file: () => bodyOf(request, SNAPSHOT_BYTES_MAX),
+    request,
+    download: (take) => new Download(response).send(take),
     json: async () => objectIn(await bodyOf(request, JSON_BYTES_MAX)),
   })
 }

@@ -1,4 +1,7 @@
 // What the control port does with the cluster (docs/CLI.md).
+import { WRITE } from '../../../files/index.js'
+import { SnapshotFile } from '../../migrate/snapshot-file.js'
+import { received, restorerOf } from '../snapshots.js'
 import { Refusal } from './port.js'
 import { faultRoutes } from './faults.js'
 import { checkHealth, problemsOf } from './health.js'
@@ -6,7 +9,8 @@ import { checkHealth, problemsOf } from './health.js'
 /**
  * @param {import('../../../index.js').Cluster} cluster
  * @param {{ addresses?: import('../../../index.js').Addresses, urls: object, services: { name: string, urls: object }[],
- *   snapshot: Uint8Array | null, queues?: import('./health.js').QueueState, afterReset: () => Promise<unknown> }} start
+ *   snapshot: Awaited<ReturnType<typeof import('../snapshots.js').snapshotToLoad>> | null,
+ *   queues?: import('./health.js').QueueState, afterReset: () => Promise<unknown> }} start
  *   services: of a compose file. snapshot: that of `--load`
  * @returns {import('./port.js').Routes}
  */
@@ -26,6 +30,9 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
   const states = () => cluster.brokers().map(({ id, state }) => ({ id, state }))
 
   async function reset() {
+    const restore = await snapshot?.checkAgain().catch((error) => {
+      throw new Refusal(409, `Nothing was reset, because the file of --load can't be read again: ${error.message}`)
+    })
     cluster.clearFaults()
     const ids = states().map(({ id }) => id)
     // A broker that starts needs the quorum.
@@ -35,13 +42,25 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     await Promise.all(down.map(({ id }) => cluster.start(id)))
     await cluster.reset()
     await afterReset()
-    if (snapshot) await cluster.restore(snapshot)
+    await restore?.(cluster)
   }
 
-  function snapshotNow() {
+  /** @param {(bytes: Uint8Array) => Promise<void>} write @param {AbortSignal} signal */
+  function snapshotNow(write, signal) {
     // It would wait for its timeout, and a reset behind it.
     if (!states().some(({ state }) => state === 'running')) throw new Refusal(409, 'No broker is running.')
-    return cluster.snapshot()
+    return cluster.snapshot({ signal, ...{ [WRITE]: write } })
+  }
+
+  /** @param {import('./port.js').Call} call */
+  async function restoreUpload({ request }) {
+    const { persisted } = await cluster.storage()
+    const [body, size] = [request.iterator({ destroyOnReturn: false }), Number(request.headers['content-length'] ?? 0)]
+    const copy = await received('the file', body, persisted, size).catch((error) => {
+      throw new Refusal(error.why === 'zip' ? 400 : 413, error.message)
+    })
+    const file = new SnapshotFile('the file', copy)
+    return inTurn(async () => (await restorerOf(file, persisted))(cluster)).finally(() => file.close())
   }
 
   return {
@@ -60,8 +79,8 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     'GET /health': () => checkHealth(problemsOf(cluster, queues)),
     'POST /accept-loss': async () => ({ accepted: await cluster.acceptLoss() }),
     'POST /reset': () => inTurn(reset),
-    'GET /snapshot': () => inTurn(snapshotNow),
-    'POST /restore': ({ file }) => file().then((bytes) => inTurn(() => cluster.restore(bytes))),
+    'GET /snapshot': ({ download, signal }) => download((write) => inTurn(() => snapshotNow(write, signal))),
+    'POST /restore': restoreUpload,
     'POST /brokers/ID/kill': ({ ids }) => cluster.kill(known(ids[0])),
     'POST /brokers/ID/stop': ({ ids }) => cluster.stop(known(ids[0])),
     'POST /brokers/ID/start': ({ ids }) => cluster.start(known(ids[0])),

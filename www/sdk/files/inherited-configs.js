@@ -1,0 +1,34 @@
+// The configs that a topic has from its brokers. A restore sets them on the topic, because other brokers may lack them.
+import { ConfigResourceTypes, ConfigSource } from '../base/index.js'
+
+const RETENTION = 'retention.ms'
+
+/**
+ * A topic's own configs, and `inherited`: its retention, and what is set on the brokers.
+ * @param {import('../kafka/admin/admin.js').Admin} admin @param {string} name
+ */
+export async function configsToSave(admin, name) {
+  const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
+  /** @type {Record<'configs' | 'inherited', Record<string, string>>} */ const found = { configs: {}, inherited: {} }
+  for (const { configName, configValue, configSource } of resources[0].configEntries) {
+    // The right min.insync.replicas depends on the brokers that a cluster has.
+    const isSet = configSource !== ConfigSource.DEFAULT_CONFIG && configName !== 'min.insync.replicas'
+    if (configSource === ConfigSource.TOPIC_CONFIG) found.configs[configName] = configValue ?? ''
+    else if (configValue !== null && (isSet || configName === RETENTION)) found.inherited[configName] = configValue
+  }
+  return found
+}
+
+/**
+ * The configs of a restored topic. They lack an inherited retention that would empty the topic at once, or else an old
+ * snapshot would be of no use.
+ * @param {import('./manifest.js').TopicEntry & { facts: import('./topic-files.js').Facts }} topic
+ */
+export function configsToRestore({ configs, inherited = {}, facts }) {
+  const all = { ...inherited, ...configs }
+  const newest = facts.partitions.reduce((latest, { newest }) => Math.max(latest, newest), -1)
+  const ms = Number(inherited[RETENTION])
+  const deletes = all['cleanup.policy']?.includes('delete') ?? true
+  if (deletes && ms >= 0 && newest >= 0 && newest + ms < Date.now()) delete all[RETENTION]
+  return all
+}

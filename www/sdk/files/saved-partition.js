@@ -1,0 +1,92 @@
+// Writes a partition into a snapshot, with one file in memory at a time.
+import { FilesReader } from '../tabmq.js'
+import { TabmqFileError, breaks } from '../base/index.js'
+import { folderOf } from './manifest.js'
+import { directoryOf, partsOf } from './segments.js'
+import { joined } from './topic-files.js'
+
+/** @typedef {import('./export.js').Sink} Sink */
+/**
+ * @typedef {Object} Output
+ * @property {(path: string, bytes: Uint8Array<ArrayBuffer>) => Promise<void>} add writes a file of the .zip
+ * @property {(bytes: number) => unknown} grow is awaited after each read
+ * @property {import('./positions.js').Positions} [positions] for the journal
+ * @property {AbortSignal} [signal]
+ */
+
+/** @implements {Sink} */
+export class SavedPartition {
+  #entry
+  #output
+  #pause
+  /** Counts the committed records, and refuses what `restore` would refuse while the cluster still exists. */
+  #reader = new FilesReader(true)
+  /** @type {string[]} */ #written = []
+  #logBytes = 0
+  /** @type {{ path: string, pieces: Uint8Array[] } | undefined} */ #file
+
+  /** @param {Required<import('./manifest.js').TopicEntry>} entry gets the partition @param {Output} output */
+  constructor(entry, output) {
+    this.#entry = entry
+    this.#output = output
+    this.#pause = breaks(output.signal)
+  }
+
+  /** @type {Sink['append']} */
+  async append(pieces) {
+    await this.#output.grow(pieces.reduce((sum, [, { length }]) => sum + length, 0))
+    for (const [path, piece] of pieces) {
+      if (path !== this.#file?.path) await this.#writeFile()
+      this.#file ??= { path, pieces: [] }
+      this.#file.pieces.push(piece)
+    }
+  }
+
+  discard() {
+    this.#entry.discarded = this.#entry.discarded.concat(this.#written.splice(0))
+    this.#reader.free()
+    this.#reader = new FilesReader(true)
+    this.#logBytes = 0
+    this.#file = undefined
+    this.#output.positions?.clear()
+  }
+
+  /** @type {Sink['end']} */
+  async end({ start, end }) {
+    await this.#writeFile()
+    const [found] = this.#checked(() => this.#reader.finish()).partitions
+    this.#reader.free()
+    this.#entry.partitions.push({
+      start: Math.max(start, found.start),
+      end,
+      records: found.records,
+      bytes: this.#logBytes,
+    })
+  }
+
+  async #writeFile() {
+    if (!this.#file) return
+    const [path, bytes] = [this.#file.path, joined(this.#file.pieces)]
+    this.#file = undefined
+    this.#written.push(path)
+    for (const [from, to] of path.endsWith('.log') ? partsOf(bytes) : []) {
+      await this.#pause()
+      // A reader expects the partitions of a topic from 0 on.
+      this.#checked(() => this.#reader.read(path.replace(/\d+\//, '0/'), bytes.subarray(from, to), from))
+      this.#output.positions?.read(bytes.subarray(from, to))
+      this.#logBytes += to - from
+    }
+    await this.#output.add(folderOf(this.#entry.topic) + path, bytes)
+  }
+
+  /** @template T @param {() => T} read */
+  #checked(read) {
+    try {
+      return read()
+    } catch (error) {
+      if (error?.at === undefined) throw error
+      const named = JSON.stringify(error).replaceAll(directoryOf(error.file), directoryOf(this.#written[0]))
+      throw new TabmqFileError(JSON.parse(named))
+    }
+  }
+}

@@ -1,0 +1,81 @@
+// Sends a snapshot while it is taken. A small one is sent at its end, with its length or with the status of its error. For
+// a slow client, the rest goes to a temporary file: the queue server is paused meanwhile, and the logs keep changing.
+import { MEMORY_BYTES, OpenFile, piecesIn } from '../../migrate/open-file.js'
+
+/** How long a snapshot waits for its client in all, and how long a client may take no byte, in ms. */
+const [PATIENCE_MS, STALL_MS] = [1000, 60000]
+
+export class Download {
+  #response
+  /** The bytes that are not sent yet. @type {OpenFile | undefined} */ #held = new OpenFile('the snapshot')
+  #patienceMs = PATIENCE_MS
+
+  /** @param {import('node:http').ServerResponse} response */
+  constructor(response) {
+    this.#response = response
+  }
+
+  /** @param {(write: (bytes: Uint8Array) => Promise<void>) => Promise<unknown>} take */
+  async send(take) {
+    const response = this.#response.setHeader('content-type', 'application/zip')
+    try {
+      await take((bytes) => this.#write(bytes))
+      if (!response.headersSent) response.setHeader('content-length', Number(this.#held?.size))
+      await this.#sendHeld()
+      response.end()
+    } catch (error) {
+      if (!response.headersSent) throw error
+      if (!response.destroyed) console.error(`tabmq: the snapshot has failed: ${error.message}`)
+      // HTTP/1.1 shows the failure by its missing last chunk. In HTTP/1.0, an orderly close would mean success.
+      if (response.socket && !('encrypted' in response.socket)) response.socket.resetAndDestroy()
+      response.destroy()
+    } finally {
+      this.#held?.close()
+    }
+  }
+
+  /** @param {Uint8Array} bytes */
+  async #write(bytes) {
+    if (this.#held && !this.#response.headersSent && this.#held.size + bytes.length > MEMORY_BYTES) {
+      this.#response.write(this.#held.part().subarray(0, this.#held.size))
+      this.#held = undefined
+    }
+    if (!this.#held && this.#response.writableLength > MEMORY_BYTES) {
+      const since = performance.now()
+      if (!(await this.#drained(this.#patienceMs))) this.#held = new OpenFile('the snapshot')
+      this.#patienceMs -= performance.now() - since
+    }
+    try {
+      if (this.#held) return this.#held.append(bytes)
+    } catch {
+      // A backup matters most when the disk is full, so it goes on at the client's pace.
+      this.#patienceMs = Infinity
+      await this.#sendHeld()
+    }
+    this.#response.write(bytes)
+  }
+
+  async #sendHeld() {
+    for (const piece of this.#held ? piecesIn(this.#held.part()) : [])
+      if (!this.#response.write(piece.slice())) await this.#drained(Infinity)
+    this.#held?.close()
+    this.#held = undefined
+  }
+
+  /** Resolves with false after the time. @param {number} ms */
+  async #drained(ms) {
+    const response = this.#response
+    const isDrained = await new Promise((resolve) => {
+      const end = (isInTime = true) => {
+        clearTimeout(timer)
+        response.off('drain', end).off('close', end).setTimeout(0)
+        resolve(isInTime)
+      }
+      const timer = ms < Infinity ? setTimeout(end, Math.max(0, ms), false) : undefined
+      response.on('drain', end).on('close', end).setTimeout(STALL_MS)
+      if (response.destroyed) end()
+    })
+    if (response.destroyed) throw new Error('The client has gone.')
+    return isDrained
+  }
+}
