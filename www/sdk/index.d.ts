@@ -490,7 +490,7 @@ export interface Cluster extends AsyncDisposable {
    * Exports a topic as Kafka's log files, with the batches, offsets and leader epochs of the leaders. That includes
    * aborted and open transactions, from the log start to the high watermark. Batches are exported whole, so the first
    * one may also have deleted records. Rejects with KafkaJSProtocolError (UNKNOWN_TOPIC_OR_PARTITION;
-   * OFFSET_OUT_OF_RANGE if retention deletes records during the export), with KafkaJSConnectionError or
+   * OFFSET_OUT_OF_RANGE if the log loses its end during the export), with KafkaJSConnectionError or
    * KafkaJSRequestTimeoutError after `timeout` ms without progress, or with the signal's reason.
    */
   exportTopic(topic: string, options?: ExportOptions): Promise<TopicFiles>
@@ -516,7 +516,7 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Saves the cluster in one .zip file, the same that the page exports: all topics with their configs and committed
    * records, and all groups with their configs and how far they have read, with the metadata of their
-   * commits; and what is durable of tabmq/amqp's queues. Not in it: the brokers' configs, open transactions, and which
+   * commits; and what is durable of tabmq/amqp's queues. Not in it: broker configs that no topic inherits, open transactions, and which
    * records a share group has finished after its first unfinished one; the group gets them again.
    *
    * While clients write, the file is not of one moment, and may have only a part of a transaction. Offsets are saved
@@ -671,6 +671,8 @@ export interface RestoreSummary {
   groups: number
   /** Topics whose records have new offsets, because the old ones had gaps. The groups' offsets fit the new ones. */
   renumbered: string[]
+  /** Only if the saved cluster had lost records to damage: their old offsets. `to` is exclusive, or null if unknown. */
+  missing?: { topic: string; partition: number; from: number; to: number | null }[]
 }
 
 export interface SaslOptions {

@@ -28,11 +28,11 @@ async function shop(t, options) {
 }
 
 test('a snapshot is the same source as bytes, as a file and packed again, and only a later one continues it', async (t) => {
-  const [cluster, to] = [await shop(t, { config: { 'log.retention.ms': 60_000 } }), await openOne(t)]
+  const [cluster, to] = [await shop(t, { config: { 'log.retention.ms': 3_600_000 } }), await openOne(t)]
   const bytes = await cluster.snapshot()
   const { copied, warnings } = await migrate({ from: bytes, to })
   assert.match(warnings.join('\n'), /A snapshot has no broker configs/)
-  assert.deepEqual([copied.records, (await contentsOf(to)).topics.orders.configs['retention.ms']], [2, '-1'])
+  assert.deepEqual([copied.records, (await contentsOf(to)).topics.orders.configs['retention.ms']], [2, '3600000'])
   const deflated = zipSync({ backup: unzipSync(bytes) }, { level: 1 })
   for (const file of [bytes, deflated]) assert.equal((await migrate({ from: saved(t, file), to })).copied.records, 0)
 

@@ -296,6 +296,7 @@ export default {
 
   // A topic's files, and batches
   'error.file': '{file}, byte {at}: {cause}',
+  'error.exportOutrun': '{name} changes faster than it can be read. Try again with fewer writes.',
   'error.deletedMeanwhile': 'The topic {topic} was deleted in the meantime. Try saving again.',
   'error.noLog': 'there is no .log file among these files',
   'error.foreignPath': 'not a Kafka path (<topic>-<partition>/<file>)',

@@ -5,7 +5,7 @@ import { UnpackedSnapshot } from '../../files/index.js'
 import { openTemporaryCluster } from './temporary-cluster.js'
 
 const NO_DEFAULTS =
-  "A snapshot has no broker configs. Its topics have their own configs, and otherwise tabmq's defaults and retention.ms=-1."
+  'A snapshot has no broker configs. Its topics have the configs that it has saved for them, and retention.ms=-1 if it lacks their retention or is older than that.'
 /** Of FNV-1a with 128 bits. */
 const [BASIS, PRIME] = [0x6c62272e07bb014262b821756295c58dn, (1n << 88n) + 0x13bn]
 

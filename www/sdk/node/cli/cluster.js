@@ -22,7 +22,6 @@ import { hasPorts, queueServicesOf, withoutRunningServices } from './queue-servi
 import { deleteGuest, hasJournal, omitsGuest, readDefinitions, startQueues } from './queues.js'
 import {
   configFlagsOf,
-  contentsOf,
   listenersOf,
   securityOf,
   topicsOf,
@@ -34,6 +33,7 @@ import { kcatHint, securityHint } from './hints.js'
 import { listenerLines, serviceLines } from './summary.js'
 import { configNamed } from '../config/config-names.js'
 import { openControlPort } from './control/port.js'
+import { snapshotToLoad } from './snapshots.js'
 import { controlRoutes } from './control/routes.js'
 import { isLoopback } from '../ports/hosts.js'
 import { saslOf } from './login-flags.js'
@@ -69,8 +69,7 @@ const plan = await withoutRunningServices(wholePlan, queuePorts, binding)
 const controlPort =
   'control-port' in values ? portOf(String(values['control-port']), 'control-port', 'npx tabmq') : null
 
-/** The file to load, read before anything starts. */
-const snapshot = load === undefined ? null : contentsOf('--load', load, Infinity)
+const snapshot = load === undefined ? null : await snapshotToLoad(load, 'data-dir' in values)
 
 const described = plan?.queueServices ?? []
 const definitions = [
@@ -169,7 +168,7 @@ async function runCluster() {
   const loadedTopics = new Set()
   const loaded =
     snapshot &&
-    (await cluster.restore(snapshot, { onProgress: ({ topic }) => loadedTopics.add(topic) }).catch(unlessLoaded))
+    (await snapshot.restore(cluster, { onProgress: ({ topic }) => loadedTopics.add(topic) }).catch(unlessLoaded))
   const addresses = await listen(cluster)
   const hasQueues = [own, ...services].some((ports) => hasPorts(ports))
   const isWithoutGuest = omitsGuest(described, definitions)
