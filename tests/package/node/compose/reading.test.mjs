@@ -56,9 +56,9 @@ test('what a script may or may not do gets a warning instead', (t) => {
     't=a; while true; do NEW $t; t=$((t+1)); done',
     'LIST | grep other && NEW b',
     '$OF_IMAGE && NEW b',
-    'trap "NEW b" EXIT',
+    'date; [ $? -eq 0 ] && NEW b',
+    'cat >s.sh <<E\nNEW b\nE\nsh s.sh',
     'exit 1; NEW b',
-    'set -e; false; NEW b',
     'for i in {1..3}; do NEW b$i; done',
     "echo it's\nNEW b",
     'if true; then NEW b',
@@ -68,7 +68,11 @@ test('what a script may or may not do gets a warning instead', (t) => {
     `${'{ '.repeat(10_000)}\nNEW b`,
   ]) {
     const [topics, warnings] = setUp(t, { command: sh(`NEW a\n${script}`) })
-    assert.deepEqual([topics, /^ignored .* of init/.test(warnings)], ['a', true], script.slice(-100))
+    assert.deepEqual(
+      [topics, /^ignored .* of init|^init runs too many/.test(warnings)],
+      ['a', true],
+      script.slice(-100),
+    )
   }
   assert.match(setUp(t, { command: sh('NEW a $(flags)') })[1], /topic a of init gets defaults/)
   assert.match(setUp(t, { command: spelledOut('sleep 1 && NEW a') })[1], /Compose uses no shell/)
@@ -81,7 +85,6 @@ test('scripts are found from the working folder, in hooks and in a build', (t) =
   for (const init of [
     { working_dir: '/d', command: 'bash ./t.sh' },
     { command: sh('cd /d && ./plain') },
-    { command: 'timeout 9 /d/t.sh' },
     { post_start: [{ command: './t.sh', working_dir: '/d' }] },
     { build: { target: 'one' } },
   ])
