@@ -116,6 +116,12 @@ impl CopierHost {
         })
     }
 
+    /// As `init`, for `Writes::InOwnEpoch`.
+    #[wasm_bindgen(js_name = initOwnEpoch)]
+    pub fn init_own_epoch(&self) -> Promise {
+        self.engine.done(BatchCall::Init(Writes::InOwnEpoch))
+    }
+
     /// Commits the transaction of the appends so far, together with a group's offsets in some partitions.
     pub fn commit(&self, group: String, topic: &str, partitions: Vec<i32>, offsets: Vec<f64>) -> Promise {
         let offsets = partitions.into_iter().zip(offsets_of(offsets)).collect();

@@ -6,6 +6,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsError, JsValue};
 
 use tabmq_files::journal::{FENCE_KEY, Index, Marker, Negotiation, QueueKind, check_topic, topic_settings};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
 use super::client::set;
 
@@ -31,9 +32,9 @@ impl JournalIndex {
         Self(Index::new(start as i64))
     }
 
-    /// Adds the batches of a fetch at `next` that begin before `until`.
-    pub fn add(&mut self, batches: Vec<u8>, until: f64) -> Result<(), JsError> {
-        self.0.add(&Bytes::from(batches), until as i64).map_err(|error| JsError::new(&error.to_string()))
+    /// Adds the batches of a fetch at `next`.
+    pub fn add(&mut self, batches: Vec<u8>) -> Result<(), JsError> {
+        self.0.add(&Bytes::from(batches), i64::MAX).map_err(|error| JsError::new(&error.to_string()))
     }
 
     /// The offset to read next.
@@ -46,7 +47,7 @@ impl JournalIndex {
         self.0.gaps as f64
     }
 
-    /// `{ lastId, isUnused, isNewer, hasOnlyDefaults, markers: [{ name, isValid }] }`.
+    /// `{ lastId, isUnused, isNewer, hasHoles, hasOnlyDefaults, markers: [{ name, isValid }] }`.
     pub fn status(&self) -> JsValue {
         let marker = |(name, is_valid): (&String, &bool)| {
             object(&[("name", name.into()), ("isValid", (*is_valid).into())])
@@ -55,13 +56,14 @@ impl JournalIndex {
             ("lastId", (self.0.last_id as f64).into()),
             ("isUnused", self.0.is_unused.into()),
             ("isNewer", self.0.is_newer.into()),
+            ("hasHoles", self.0.has_holes.into()),
             ("hasOnlyDefaults", self.0.has_only_defaults().into()),
             ("markers", Array::from_iter(self.0.markers.iter().map(marker)).into()),
         ])
     }
 
-    /// `{ id, vhost, name, kind, topic?, messages }` of each queue. It counts the messages whose ids are above `after`.
-    pub fn queues(&self, after: f64) -> Array {
+    /// `{ id, vhost, name, kind, topic?, messages }` of each queue.
+    pub fn queues(&self) -> Array {
         Array::from_iter(self.0.queues().map(|queue| {
             let kind = match queue.kind {
                 QueueKind::Stream => "stream",
@@ -74,7 +76,7 @@ impl JournalIndex {
                 ("name", queue.name.into()),
                 ("kind", kind.into()),
                 ("topic", queue.topic.into()),
-                ("messages", (self.0.count(queue.id, after as u64) as f64).into()),
+                ("messages", (self.0.count(queue.id, 0) as f64).into()),
             ])
         }))
     }
@@ -120,6 +122,20 @@ pub fn journal_marker(name: &str, checked_to: Option<f64>) -> JsValue {
 #[wasm_bindgen(js_name = journalFence)]
 pub fn journal_fence() -> JsValue {
     object(&[("key", bytes(FENCE_KEY)), ("value", bytes(&Marker::FENCE))])
+}
+
+/// A batch of records, each of which is `{ key, value }`.
+#[wasm_bindgen(js_name = journalBatch)]
+pub fn journal_batch(records: Vec<JsValue>, timestamp_ms: f64) -> Result<JsValue, JsValue> {
+    let mut builder = BatchBuilder::new(BatchOptions::default());
+    for record in &records {
+        let field = |name: &str| {
+            js_sys::Reflect::get(record, &name.into())
+                .map(|found| found.is_object().then(|| Uint8Array::from(found).to_vec()))
+        };
+        builder.push(timestamp_ms as i64, field("key")?.as_deref(), field("value")?.as_deref(), &[]);
+    }
+    Ok(bytes(&builder.build()))
 }
 
 /// `{ warnings }`, or `{ error }` if a topic with these configs can't be the journal.

@@ -46,8 +46,8 @@ impl CopierHost {
 
     /// Compares a partition with its copy in `target`. `given`: `{ topic, partition, start, end, findsEnd, translate,
     /// sourceCompacts, removableBefore, keepsTimestamps }`. `on_progress` gets the number of equal records so far. Resolves
-    /// with `{ records, gone, matched, translated, difference }`. A difference lacks `source` or `target` if that side lacks
-    /// the record.
+    /// with `{ records, gone, matched, translated, difference, lost }`. A difference lacks `source` or `target` if that side
+    /// lacks the record. `lost` is the first offset that damage has destroyed in the source.
     pub fn compare(
         &self,
         target: &CopierHost,
@@ -68,16 +68,18 @@ impl CopierHost {
         let logs = [Log::new(self, given, end.source)?, Log::new(target, given, end.target)?];
         Ok(future_to_promise(async move {
             let mut comparison = Comparison::new(start, end, goal, rules);
+            let mut lost = None;
             // Both clusters prepare their next response while this thread compares.
             let mut ahead = [logs[0].fetch_ahead(start.source), logs[1].fetch_ahead(start.target)];
             while let Step::Fetch(side, _) = comparison.step().map_err(|error| logs[0].damage(&error))? {
                 let at = usize::from(side == Side::Target);
                 let fetched = (&mut ahead[at]).await.map_err(|_| "no fetch is under way")??;
                 ahead[at] = logs[at].fetch_ahead(fetched.offsets.end);
+                lost = lost.or(fetched.lost.filter(|_| side == Side::Source));
                 comparison.feed(side, fetched);
                 on_progress.call1(&JsValue::NULL, &(comparison.outcome().records as f64).into())?;
             }
-            Ok(outcome_object(comparison.outcome()))
+            Ok(outcome_object(comparison.outcome(), lost))
         }))
     }
 }
@@ -147,7 +149,7 @@ fn offsets_object(source: Option<Offset>, target: Option<Offset>) -> JsValue {
     object.into()
 }
 
-fn outcome_object(outcome: &Outcome) -> JsValue {
+fn outcome_object(outcome: &Outcome, lost: Option<Offset>) -> JsValue {
     let difference = match outcome.difference {
         None => JsValue::UNDEFINED,
         Some(Difference::Missing(source)) => offsets_object(Some(source), None),
@@ -160,5 +162,6 @@ fn outcome_object(outcome: &Outcome) -> JsValue {
     set(&object, "matched", &position_object(outcome.matched));
     set(&object, "translated", &outcome.translated.iter().copied().map(number).collect::<Array>());
     set(&object, "difference", &difference);
+    set(&object, "lost", &lost.map_or(JsValue::UNDEFINED, number));
     object.into()
 }

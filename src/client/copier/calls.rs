@@ -78,6 +78,8 @@ pub enum Writes {
     /// An append is not retried, and ends at the first batch that gets another offset. Producers expire by their records'
     /// timestamps, so a leader may not recognize a duplicate of old records. The caller must look at the log first.
     AtBaseOffsets,
+    /// Without transactions, in a new epoch. After its first batch, a leader refuses those of all earlier clients.
+    InOwnEpoch,
 }
 
 /// The result of a `BatchCall`.

@@ -46,6 +46,7 @@ pub(super) struct Identity {
     transactional_id: Option<TransactionalId>,
     /// True for `Writes::AtBaseOffsets`.
     pub numbers_by_offset: bool,
+    uses_transactions: bool,
     /// The next sequence number of each partition.
     sequences: SortedMap<(TopicName, i32), i32>,
     /// The partitions of a classic transaction.
@@ -74,6 +75,7 @@ impl Identity {
             coordinator: transactional_id.clone().map(coordinator),
             transactional_id: transactional_id.map(|id| TransactionalId(StrBytes::from_string(id))),
             numbers_by_offset: false,
+            uses_transactions: true,
             sequences: SortedMap::new(),
             added: SortedSet::new(),
             is_open: false,
@@ -97,15 +99,17 @@ impl Identity {
     }
 
     pub fn set_writes(&mut self, writes: Writes) {
+        self.uses_transactions = matches!(writes, Writes::InTransactions(_));
         match writes {
             Writes::InTransactions(timeout) => self.transaction_timeout_ms = timeout.as_millis() as i32,
             Writes::AtBaseOffsets => self.numbers_by_offset = true,
+            Writes::InOwnEpoch => {}
         }
     }
 
     /// The transactional id, if batches belong to a transaction.
     pub fn transaction(&self) -> Option<&TransactionalId> {
-        self.transactional_id.as_ref().filter(|_| !self.numbers_by_offset)
+        self.transactional_id.as_ref().filter(|_| self.uses_transactions)
     }
 
     /// The producer id, epoch and sequence number of a partition's next batch.

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use tabmq_base::types::Offset;
+use tabmq_base::types::{Offset, ProducerId};
 use tabmq_protocol::Aborted;
 use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
 use tabmq_protocol::marker::TxnMarker;
@@ -25,19 +25,24 @@ pub struct Position {
 pub struct Committed {
     /// The offsets that the fetch covers. The first and the last batch may have records outside of them.
     pub offsets: Range<Offset>,
+    /// The first of them whose record the broker has lost to damage.
+    pub lost: Option<Offset>,
     pub(super) batches: VecDeque<(BatchHeader, Bytes)>,
 }
 
 impl Committed {
     /// `bytes` and `aborted` are from the response to a fetch at the start of `wanted`.
     pub fn new(bytes: &Bytes, wanted: Range<Offset>, mut aborted: Aborted) -> Result<Self, BatchError> {
-        let (mut kept, mut next) = (VecDeque::new(), wanted.start);
+        let (mut kept, mut next, mut lost) = (VecDeque::new(), wanted.start, None);
         for found in batches(bytes) {
             let (header, range) = match found {
                 // A broker truncates a response at its size limit.
                 Err(BatchError::CutShort) => break,
                 found => found?,
             };
+            if is_filler(&header) && next < wanted.end {
+                lost.get_or_insert(next);
+            }
             next = next.max(header.next_offset().min(wanted.end));
             if header.base_offset >= wanted.end {
                 break;
@@ -49,7 +54,7 @@ impl Committed {
                 kept.push_back((header, batch));
             }
         }
-        Ok(Self { offsets: wanted.start..next, batches: kept })
+        Ok(Self { offsets: wanted.start..next, lost, batches: kept })
     }
 
     /// Decodes one of its batches.
@@ -58,4 +63,9 @@ impl Committed {
         records.retain(|record| self.offsets.contains(&record.offset));
         Ok(records)
     }
+}
+
+/// True for the batch that a broker of tabmq serves in place of records that damage has destroyed.
+pub(crate) fn is_filler(header: &BatchHeader) -> bool {
+    header.is_control() && header.producer_id == Some(ProducerId(i64::MAX))
 }

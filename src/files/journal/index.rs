@@ -10,6 +10,7 @@ use tabmq_protocol::records::{Record, decode_records};
 
 use super::definitions::{self, Queue};
 use super::marker::{FENCE_KEY, Marker};
+use crate::copy::is_filler;
 use crate::positions::QueuePosition;
 
 const CONTENT: u8 = 16;
@@ -40,6 +41,8 @@ pub struct Index {
     pub is_unused: bool,
     /// True if a newer tabmq has written the journal.
     pub is_newer: bool,
+    /// True if damage has destroyed records.
+    pub has_holes: bool,
     /// The sources of the migrations under way. With false if a server has written between the migration's check and its marker.
     pub markers: BTreeMap<String, bool>,
     /// The offset after the last record that is neither a fence nor a marker.
@@ -67,6 +70,7 @@ impl Index {
                 self.skip_to(until);
                 break;
             }
+            self.has_holes |= is_filler(&header);
             let mut records = decode_records(&log.slice(range))?;
             records.retain(|record| record.offset.0 >= from);
             self.gaps += (to - from).max(0) - records.len() as i64;

@@ -1,7 +1,15 @@
 // Fills and reads the clusters between which the tests migrate.
-import { KafkaJSNonRetriableError } from '../../../dist/sdk/node.js'
-import { open } from '../../support/node.mjs'
+import { KafkaJSNonRetriableError, decodeBatches } from '../../../dist/sdk/node.js'
+import { open, until } from '../../support/node.mjs'
 import { entriesOf } from '../options/tools.mjs'
+
+/** With a short `log.cleaner.backoff.ms`, such a topic loses outdated records and tombstones at once. */
+export const EAGER_COMPACTION = {
+  'cleanup.policy': 'compact,delete',
+  'delete.retention.ms': 0,
+  'segment.ms': 1,
+  'min.cleanable.dirty.ratio': 0,
+}
 
 /** A cluster, and short ways to use it. @param {import('node:test').TestContext} t @param {object} [options] */
 export async function side(t, options = {}) {
@@ -23,6 +31,15 @@ export async function side(t, options = {}) {
           ...(typeof one === 'string' ? { key: one, value: one } : one),
         })),
       }),
+    /** Deletes keys of a topic with `EAGER_COMPACTION`, and waits until their tombstones are gone. */
+    async deleteKeys(topic, ...keys) {
+      const [{ baseOffset }] = await producer.send({ topic, messages: keys.map((key) => ({ key, value: null })) })
+      await until('the tombstones are gone', async () => {
+        await producer.send({ topic, messages: [{ key: 'clock', value: 'tick' }] })
+        const { bytes } = await cluster.fetchBatches({ topic, offset: baseOffset })
+        return decodeBatches(bytes).every(({ messages }) => messages.every(({ value }) => value))
+      })
+    },
     commit: (groupId, topic, offset, metadata) =>
       admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset: String(offset), metadata }] }),
     committed: async (groupId, topic) => (await admin.fetchOffsets({ groupId, topics: [topic] }))[0].partitions[0],

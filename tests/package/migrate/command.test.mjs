@@ -7,6 +7,7 @@ import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { certificate } from '../../support/certificates.mjs'
 import { COMMAND, defer, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { channelOf, publish } from '../amqp/tools.mjs'
 import { side } from './clusters.mjs'
 
 /** @param {import('node:test').TestContext} t @param {string[]} args @param {Record<string, string>} [env] */
@@ -74,10 +75,10 @@ testMore('flags choose what moves', async (t) => {
   const queues = await openQueues(source.cluster)
   await queues.api('PUT', '/api/queues/%2F/jobs', { durable: true })
   await queues.close()
-  assert.match(await planned('--no-topics'), /^0: __queues/)
+  assert.match(await planned('--no-topics', '--allow-loss'), /^0: __queues/)
   assert.equal(await planned('--no-topics', '--no-queues'), '0:  x2')
   assert.equal(await planned('--topic', 'orders', '--no-groups'), '0: orders x2')
-  assert.match(await planned('--topic', 'orders', '--no-groups', '--queues'), /^0: orders,__queues/)
+  assert.match(await planned('--topic', 'orders', '--no-groups', '--queues', '--allow-loss'), /^0: orders,__queues/)
 })
 
 testMore('Ctrl-C ends the command, which then resumes', async (t) => {
@@ -137,4 +138,47 @@ testMore("a report that can't be written is a failure", async (t) => {
   const child = spawn(process.execPath, args, { stdio: ['ignore', readOnly.fd, 'ignore'] })
   defer(t, () => child.kill('SIGKILL'))
   assert.deepEqual(await once(child, 'close'), [1, null])
+})
+
+testMore(
+  "a running source's transient messages need --allow-loss, and its last line asks for another run",
+  async (t) => {
+    const [source, target] = await Promise.all([
+      side(t, { config: { 'group.initial.rebalance.delay.ms': 0 } }),
+      side(t),
+    ])
+    const [from, [to]] = await Promise.all([source.cluster.listen({ managementPort: 0 }), target.cluster.listen()])
+    const channel = await channelOf(t, await openQueues(source.cluster))
+    await channel.assertQueue('tasks')
+    channel.sendToQueue('tasks', Buffer.from('transient'))
+    await publish(channel, 'tasks', ['persistent'])
+    const run = async (...flags) => {
+      const { status, out, err } = await start(t, [from[0], '--to', to, ...flags]).ended
+      return `${status} ${err} ${out}`
+    }
+    const counting = ['--source-management-url', from.managementUrl]
+    assert.match(await run(), /^3 [^]*needs --allow-loss\):\n.*transient messages.*--source-management-url/)
+    assert.match(await run(...counting), /^3 [^]*queue 'tasks': 1 transient message would stay behind/)
+
+    await channel.get('tasks', { noAck: true })
+    await source.send('orders', 'a')
+    await source.commit('app', 'orders', 1)
+    const consumer = source.kafka.consumer({ groupId: 'app' })
+    defer(t, () => consumer.disconnect())
+    await consumer.subscribe({ topic: 'orders' })
+    await consumer.run({ eachMessage: async () => {} })
+    await until('it has joined', async () => (await source.admin.describeGroups(['app'])).groups[0].members.length > 0)
+    assert.match(await run(...counting), /^0 [^]*\n {2}Another run is needed.*\n$/)
+  },
+)
+
+testMore('--no-tls leaves --ca to RabbitMQ', async (t) => {
+  const [source, kafka, rabbitmq] = await Promise.all([side(t), side(t), side(t)])
+  const { cert, key, certFile } = await certificate(t)
+  const [[from], [to]] = await Promise.all([source, kafka].map(({ cluster }) => cluster.listen()))
+  const { amqpUrl } = await rabbitmq.cluster.listen({ amqpPort: 0, tls: { cert, key } })
+  const args = [from, '--to', to, '--to', amqpUrl, '--ca', certFile, '--management-url', 'none']
+  assert.match((await start(t, args).ended).err, /add --no-tls/)
+  const { status, err } = await start(t, [...args, '--no-tls']).ended
+  assert.equal(status, 0, err)
 })

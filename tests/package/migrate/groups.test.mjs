@@ -66,14 +66,12 @@ test('groups', async (t) => {
     const report = await move('events')
     assert.deepEqual(report.copied, { records: 2, messages: 0, groups: 1 })
     assert.match(report.warnings.join(), /Group 'app' has members in the source/)
+    assert.equal(report.needsAnotherRun, true)
     assert.equal(await nextOf('app', 'events'), 'e')
 
     await target.commit('app', 'events', 5)
     await join(t, target, 'app', 'events')
-    assert.deepEqual(
-      (await move('events')).items.map(({ action }) => action),
-      ['none', 'none'],
-    )
+    await assert.rejects(move('events'), /'app': it has its own offset on the target/)
     assert.equal(await nextOf('app', 'events'), 'f')
   })
 
@@ -146,9 +144,10 @@ test('groups', async (t) => {
 
 testMore('groups that the target would refuse are named in the plan', async (t) => {
   const [source, target] = await Promise.all([side(t, { config: { 'offset.metadata.max.bytes': 5000 } }), side(t)])
-  const options = { from: source.cluster, to: target.cluster }
+  const options = { from: source.cluster, to: target.cluster, allowLoss: true }
   await source.send('orders', 'a')
   for (const group of ['', 'x'.repeat(32760), '__proto__']) await source.commit(group, 'orders', 1)
+  await assert.rejects(migrate({ ...options, allowLoss: false }), /the empty name/)
   const { copied, leftOut } = await migrate(options)
   assert.equal(copied.groups, 1)
   assert.match(leftOut.map(({ text }) => text).join(), /the empty name.*its name is too long/)

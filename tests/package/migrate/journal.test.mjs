@@ -99,14 +99,8 @@ test('queues go on where they were, also after interruptions, and a rerun brings
   await until('the queue has the new record', async () => (await served.checkQueue('work')).messageCount >= 4)
   assert.deepEqual(await drain(served, 'work'), ['5', '6', '7', 'new'])
   await ack('orders', 2, served)
-  assert.equal(journalOf(await run())?.action, 'none')
+  await assert.rejects(run({ topics: [] }), /has \d messages in the source, but has \d messages on the target/)
   assert.deepEqual(await drain(served, 'orders'), ['7', '8', '9', '10'])
-
-  await queues.start()
-  await publish(await channelOf(t, queues), 'orders', ['late'])
-  const late = await run({ dryRun: true })
-  assert.equal(late.canRun, false)
-  assert.match(textsOf(late.leftOut), /^queue orders: has gained 1 message that can't follow/)
 })
 
 testMore("a release's snapshot moves with all kinds of queues, also where a policy refuses configs", async (t) => {
@@ -215,4 +209,35 @@ testMore('a run that was suspended stops when another has taken over', async (t)
   await assert.rejects(migrate({ from: source.cluster, to: half.cluster, ...interruptedAt('queues', 'copying') }))
   const { conflicts } = await migrate({ from: half.cluster, to: source.cluster, dryRun: true })
   assert.match(textsOf(conflicts), /the source has only a part of it/)
+})
+
+testMore('after a server was only tried on the target, a run succeeds only while the queues are equal', async (t) => {
+  const { target, channel, run, serve, ack } = await sides(t)
+  await publish(channel, 'orders', numbers(3))
+  await run()
+  await (await serve()).close()
+  assert.equal(journalOf(await run())?.action, 'none')
+  await ack('orders', 2)
+  await channel.assertQueue('refunds')
+  await assert.rejects(run({ allowLoss: true }), /a queue server has started on the target.*To start over/)
+  await target.admin.deleteTopics({ topics: ['__queues'] })
+  await run()
+  assert.deepEqual(await counts(await serve()), { orders: 1, refunds: 0 })
+})
+
+testMore('a run that is suspended just before a write brings no purged message back', async (t) => {
+  const { target, channel, run, serve } = await sides(t)
+  await publish(channel, 'orders', numbers(5))
+  // After this progress, the copy asks for the topic's configs, and then writes without another look at the target.
+  const onProgress = ({ step }) => {
+    if (step !== 'queues') return
+    const asking = t.mock.method(Object.getPrototypeOf(target.admin), 'describeConfigs', async (given) => {
+      asking.mock.restore()
+      await channel.purgeQueue('orders')
+      await run()
+      return target.admin.describeConfigs(given)
+    })
+  }
+  await assert.rejects(run({ onProgress }), /Another run of this migration has taken over/)
+  assert.deepEqual(await counts(await serve()), { orders: 0 })
 })

@@ -137,7 +137,8 @@ test('a random log that is interrupted again and again has each committed record
     await source
       .admin()
       .setOffsets({ groupId: `random-${n}`, topic, partitions: [{ partition: 0, offset: String(offset) }] })
-  assert.equal((await migrate(options)).copied.records, 0)
+  await assert.rejects(migrate(options), /deleted records that the target still has, below offset 3 of partition 0/)
+  assert.equal((await migrate({ ...options, allowLoss: true })).copied.records, 0)
   for (const [n, offset] of offsets.entries()) {
     const [found] = await offsetsOf(to, `random-${n}`, topic)
     assert.equal(Number(found.offset), committed.filter((record) => record.offset < offset).length, `offset ${offset}`)
@@ -167,7 +168,7 @@ testMore('a resume is exact although the source has deleted the last copied reco
   assert.ok(await interrupt(options))
   await until('the batch is there', async () => (await recordsOf(to, topic)).length > 0)
   await source.admin().deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '5' }] })
-  await migrate(options)
+  await migrate({ ...options, allowLoss: true })
   assert.equal((await recordsOf(to, topic)).length, 60)
 })
 
@@ -190,13 +191,13 @@ testMore('without its checkpoint a copy goes on by content, and a newer checkpoi
   assert.deepEqual(await valuesOf(to, topic), ['a', 'b', 'c'])
 })
 
-testMore("records of others are a conflict only while some of the source's are left", async () => {
+testMore('records of others are a conflict', async () => {
   const topic = 'used'
   const { to, source, target, options } = await setUp(topic)
   await sendTo(source.producer(), topic, 'a')
   await migrate(options)
   await sendTo(target.producer(), topic, 'of an application')
-  assert.equal((await migrate(options)).copied.records, 0)
+  await assert.rejects(migrate(options), /other records in partition 0/)
   await sendTo(source.producer(), topic, 'b')
   await assert.rejects(migrate(options), /other records in partition 0 of topic 'used' from offset 1 on/)
   assert.deepEqual(await valuesOf(to, topic), ['a', 'of an application'])
@@ -316,7 +317,7 @@ testMore('records that the source deletes before they are copied get a warning',
   await migrate(options)
   await send()
   await source.admin().deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '3' }] })
-  const { copied, warnings } = await migrate(options)
+  const { copied, warnings } = await migrate({ ...options, allowLoss: true })
   assert.equal(copied.records, 1)
   assert.match(warnings.join(), /The source has deleted records of topic 'overtaken'/)
 })

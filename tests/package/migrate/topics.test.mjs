@@ -18,7 +18,7 @@ const UNUSUAL = {
 /** For a topic that an administrator creates on the unusual target. */
 const FITTING = {
   'cleanup.policy': 'delete',
-  'retention.ms': -1,
+  'retention.ms': 7 * DAY_MS,
   'message.timestamp.type': 'CreateTime',
   'message.timestamp.before.max.ms': '9223372036854775807',
 }
@@ -91,6 +91,7 @@ test('topics', async (t) => {
   await t.test('that exist are used as they are, unless that would lose or mix records', async () => {
     const cases = {
       fits: [{}, undefined],
+      long: [{ 'retention.ms': -1 }, /keeps retention.ms=-1 instead of retention.ms=604800000.*--allow-loss/],
       short: [{ 'retention.ms': DAY_MS }, /retention.ms=86400000, the target would delete/],
       compacted: [{ 'cleanup.policy': 'compact' }, /cleanup.policy=compact, the target would delete[^]*without a key/],
       restamps: [{ 'message.timestamp.type': 'LogAppendTime' }, /would not keep the records' timestamps/],
@@ -139,7 +140,8 @@ test('topics', async (t) => {
       if (Number(configs['max.message.bytes']) > 3_000_000) return 'too large'
       return ['segment.bytes', 'flush.ms'].find((name) => name in configs)?.concat(' is ours')
     })
-    const texts = textsOf((await move('policed')).leftOut)
+    await assert.rejects(move('policed'), /too large.*--allow-loss/)
+    const texts = textsOf((await move('policed', { allowLoss: true })).leftOut)
     for (const part of ['(segment.bytes is ours)', '(too large), and gets 2097152'])
       assert.ok(texts.includes(part), texts)
     assert.doesNotMatch(texts, /flush.ms/, 'nobody has set it')
@@ -164,9 +166,9 @@ test('topics', async (t) => {
       },
     )
     const told = []
-    const { warnings } = await move('growing', { onWarning: (text) => told.push(text) })
+    const { warnings, needsAnotherRun } = await move('growing', { onWarning: (text) => told.push(text) })
     assert.match(told.join(), /'growing' has grown during the migration/)
-    assert.deepEqual(warnings, told)
+    assert.deepEqual([warnings, needsAnotherRun], [told, true])
     slow.mock.restore()
   })
 

@@ -5,7 +5,7 @@ import { asking, closingForMany, planRabbitmq } from '../platform/index.js'
 import { withAdmin } from './admins.js'
 import { joined, noFindings } from './findings.js'
 import { planGroups } from './groups/plan.js'
-import { planJournal } from './journal/index.js'
+import { hidesJournal, planJournal } from './journal/index.js'
 import { optionsOf } from './options.js'
 import { openSource } from './source/open.js'
 import { planTopics, selectTopics } from './topics/plan.js'
@@ -90,7 +90,11 @@ class Migration {
     await source.check()
     /** @returns {Plan} */
     const current = () => {
-      const found = joined([{ ...noFindings(), warnings: source.warnings }, ...this.#steps.values(), this.#own])
+      const found = joined([
+        { ...noFindings(), warnings: source.warnings, leftOut: this.#damageOf(source) },
+        ...this.#steps.values(),
+        this.#own,
+      ])
       const canRun = reasonsAgainst(found, allowLoss).length === 0
       return { source: source.description, replicationFactor, ...found, canRun }
     }
@@ -98,21 +102,18 @@ class Migration {
     const reasons = reasonsAgainst(plan, allowLoss)
     await onPlan?.(plan)
     if (!dryRun && reasons.length > 0) throw refusal(reasons, plan)
-    const written = dryRun ? [] : await this.#runSteps()
+    const written = dryRun ? [] : await this.#runSteps(current)
     await source.check()
     this.#ending.signal.throwIfAborted()
     const total = (/** @type {keyof import('../index.js').MigrationCounts} */ name) =>
       written.reduce((sum, counts) => sum + (counts[name] ?? 0), 0)
     const copied = { records: total('records'), messages: total('messages'), groups: total('groups') }
-    const report = { ...current(), copied, needsAnotherRun: this.#needsAnotherRun }
-    const [late] = dryRun ? [] : reasonsAgainst(report, allowLoss)
-    if (late) throw new KafkaJSNonRetriableError(`The target does not match the source: ${late}`)
-    return report
+    return { ...current(), copied, needsAnotherRun: this.#needsAnotherRun }
   }
 
-  /** Resolves with what each step has written. */
-  async #runSteps() {
-    const { onProgress } = this.#options
+  /** Resolves with what each step has written. @param {() => Plan} current */
+  async #runSteps(current) {
+    const { onProgress, allowLoss } = this.#options
     const { signal } = this.#ending
     const written = []
     this.#isRunning = true
@@ -124,6 +125,8 @@ class Migration {
       signal.throwIfAborted()
       written.push((await step.run(watching('copying'))) ?? {})
       await step.verify(watching('verifying'))
+      const [late] = reasonsAgainst(current(), allowLoss)
+      if (late) throw new KafkaJSNonRetriableError(`Not everything can move, which needs --allow-loss: ${late}`)
     }
     for (const step of this.#steps.values()) await step.finish?.()
     return written
@@ -134,6 +137,8 @@ class Migration {
     const options = this.#options
     const { kafka: target } = options
     const { signal } = this.#ending
+    if (options.sourceManagementUrl && !source.isLive)
+      throw new TabmqOptionError('sourceManagementUrl', 'works only with a running source')
     const { names, others, hasJournal, isRestoring } = await selectTopics(source, options.topics, signal)
     if (isRestoring)
       this.#log.warn('A restore into the source is under way or was interrupted, so its topics may be incomplete')
@@ -147,7 +152,7 @@ class Migration {
     /** @type {Step | undefined} */ let groups
     if (target) {
       await checkAnotherCluster(source, target, signal)
-      const step = await planTopics({ ...context, target }, names)
+      const step = await planTopics({ ...context, target }, names, hasJournal)
       this.#steps.set('topics', step)
       topics = step.topics
       groups = await planGroups({ ...context, target, topics })
@@ -155,7 +160,14 @@ class Migration {
       for (const name of [...names, ...others].sort())
         this.#leaveOut('topic', name, 'stays behind as a topic, because there is no Kafka target')
 
-    if (options.queues && options.rabbitmq)
+    if (options.queues && !hasJournal && (await hidesJournal(source, signal)))
+      this.#leaveOut(
+        'journal',
+        JOURNAL_TOPIC,
+        'the source does not let this login read its queues. Migrate its data folder or a snapshot, or pass --no-queues',
+        true,
+      )
+    else if (options.queues && options.rabbitmq)
       this.#steps.set('queues', await planRabbitmq({ ...context, target: options.rabbitmq, topics }))
     else if (options.queues && target) this.#steps.set('queues', await planJournal({ ...context, target, topics }))
     else if (hasJournal) this.#leaveOut('journal', JOURNAL_TOPIC, 'the queues are not selected, and stay behind')
@@ -170,9 +182,23 @@ class Migration {
     return target && topics.replicationFactor
   }
 
+  /** One loss for each selected partition with holes. @param {Source} source */
+  #damageOf({ holes }) {
+    const { topics, queues } = this.#options
+    const selected = holes.filter(({ topic }) => (topic === JOURNAL_TOPIC ? queues : (topics?.includes(topic) ?? true)))
+    return [...new Map(selected.map((hole) => [`${hole.topic} ${hole.partition}`, hole])).values()].map(
+      ({ topic, partition, from }) => ({
+        kind: topic === JOURNAL_TOPIC ? 'journal' : 'topic',
+        name: topic,
+        text: `damage has destroyed records of partition ${partition} in the source${from === undefined ? '' : `, at offset ${from}`}`,
+        losesMessages: true,
+      }),
+    )
+  }
+
   /** @param {string} kind @param {string} name @param {string} text */
-  #leaveOut(kind, name, text) {
-    this.#own.leftOut.push({ kind, name, text, losesMessages: false })
+  #leaveOut(kind, name, text, losesMessages = false) {
+    this.#own.leftOut.push({ kind, name, text, losesMessages })
   }
 }
 

@@ -51,10 +51,13 @@ export function optionsOf(given) {
   const forKafka = { topics: topics?.length, groups: groups?.length, replicationFactor: options.replicationFactor }
   for (const [name, value] of Object.entries(forKafka))
     if (value && !kafka) throw new TabmqOptionError(name, 'needs a Kafka target')
-  for (const name of /** @type {const} */ (['ca', 'managementUrl', 'sourceManagementUrl']))
-    if (options[name] && !rabbitmq) throw new TabmqOptionError(name, 'needs a RabbitMQ target')
+  if (options.managementUrl && !rabbitmq) throw new TabmqOptionError('managementUrl', 'needs a RabbitMQ target')
+  if (options.ca && !rabbitmq && !options.sourceManagementUrl)
+    throw new TabmqOptionError('ca', 'needs a RabbitMQ target')
   const queues = options.queues ?? (Boolean(rabbitmq) || !topics?.length)
   if (rabbitmq && !queues) throw new TabmqOptionError('queues', 'only queues can move to RabbitMQ')
+  if (options.sourceManagementUrl && !queues)
+    throw new TabmqOptionError('sourceManagementUrl', 'is only for moving queues')
   return { ...options, kafka, rabbitmq, topics, groups, queues }
 }
 

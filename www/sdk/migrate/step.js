@@ -5,6 +5,7 @@
  * @typedef {import('../index.js').MigrationConflict} Conflict
  * @typedef {import('../index.js').MissingPermission} MissingPermission
  * @typedef {import('../index.js').MigrationOmission} Omission
+ * @typedef {{ topic: string, partition: number, from?: number }} Hole
  * @typedef {import('../kafka/kafka.js').Kafka} Kafka
  */
 
@@ -18,6 +19,7 @@
  * @property {import('../index.js').Cluster} [cluster] only if it is private and temporary, and may be written to
  * @property {string} description
  * @property {string[]} warnings
+ * @property {Hole[]} holes where damage has destroyed records. Reading the topics adds more
  * @property {() => Promise<void>} close
  */
 

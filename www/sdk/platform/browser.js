@@ -147,6 +147,11 @@ export const openPath = undefined
 /** In Node. @type {typeof import('../node/migrate/temporary-folder.js').temporaryFolder | undefined} */
 export const temporaryFolder = undefined
 
+/** In Node. @type {typeof import('../node/migrate/source-queues.js').listSourceQueues} */
+export async function listSourceQueues() {
+  throw new TabmqOptionError('sourceManagementUrl', 'works only in Node')
+}
+
 /** Plans a migration to RabbitMQ, in Node. @type {typeof import('../node/migrate/rabbitmq/index.js').planRabbitmq} */
 export async function planRabbitmq() {
   throw new TabmqOptionError('to', 'can be RabbitMQ only in Node, because a page has no TCP. Migrate a snapshot there')

@@ -7,6 +7,7 @@ export {
   compile,
   hangUp,
   isPersisted,
+  listSourceQueues,
   listen,
   newFaults,
   nextTask,

@@ -1,5 +1,5 @@
 // Kafka clusters that tabmq does not run, and the mirror between two clusters.
-export { RecordCopier } from './copier/index.js'
+export { RecordCopier, retentionOf } from './copier/index.js'
 export { mirror } from './mirror.js'
 export { connectKafka } from './remote-kafka.js'
 export { ESSENTIAL, effectiveConfigs } from './mirrored-configs.js'

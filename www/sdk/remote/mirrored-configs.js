@@ -37,23 +37,25 @@ const FOR_OLD_RECORDS = {
 /**
  * @typedef {import('../kafka/admin/admin.js').Admin} Admin
  * @typedef {import('./topic-policy.js').Configs} Configs
- * @typedef {{ all: Configs, copied: Configs, set: string[] }} Effective
+ * @typedef {{ all: Configs, copied: Configs, set: string[], own: string[] }} Effective
  * @typedef {{ source: Admin, target: Admin, topic: string, numPartitions: number,
  *   log: import('../kafka/common/logger.js').Logger }} Copy
  */
 
 /**
  * The configs that are in effect for a topic: `all` of them, those that a copy gets, and the names that somebody has `set`.
+ * `own` has those that are set on the topic itself.
  * @param {Admin} admin @param {string} name @returns {Promise<Effective>}
  */
 export async function effectiveConfigs(admin, name) {
   const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
-  /** @type {Effective} */ const found = { all: {}, copied: {}, set: [] }
+  /** @type {Effective} */ const found = { all: {}, copied: {}, set: [], own: [] }
   for (const { configName, configValue, configSource } of resources[0].configEntries) {
     if (configValue === null) continue
     found.all[configName] = configValue
     const isSet = configSource !== ConfigSource.DEFAULT_CONFIG
     if (isSet) found.set.push(configName)
+    if (configSource === ConfigSource.TOPIC_CONFIG) found.own.push(configName)
     const isWanted = isSet || ALWAYS_COPIED.includes(configName)
     if (isWanted && !NEVER_COPIED.includes(configName)) found.copied[configName] = configValue
   }

@@ -72,7 +72,8 @@ async function checkPermissions(migration, kafka, t) {
 
   const to = await connectKafka(target.settingsOf('migrator'))
   defer(t, () => to.close())
-  const plan = () => migrate({ from: shop.cluster, to, dryRun: true })
+  // Without `AlterConfigs`, the topic `clicks` can't get its LogAppendTime.
+  const plan = () => migrate({ from: shop.cluster, to, dryRun: true, allowLoss: true })
   await kafka.grant('migrator', ...REQUIRED)
   const { canRun, conflicts, missingPermissions } = await plan()
   assert.deepEqual({ canRun, conflicts, missingPermissions }, { canRun: true, conflicts: [], missingPermissions: [] })

@@ -60,8 +60,10 @@ export class Migration {
   }
 
   /** Starts the command. @param {string} source @param {{ flags?: string[], stopAt?: import('./command.mjs').Point }} [options] */
-  start(source, options) {
-    return startMigrate(this.#t, { source, target: this.target, tmpdir: this.#tmpdir, ...options })
+  start(source, { flags = [], stopAt } = {}) {
+    if (source === this.shop.settings.brokers.join())
+      flags = [...flags, '--source-management-url', this.shop.managementUrl]
+    return startMigrate(this.#t, { source, target: this.target, tmpdir: this.#tmpdir, flags, stopAt })
   }
 
   /** Runs the command to its end. @param {string} source */

@@ -28,10 +28,10 @@ export const kafkaOf = ({ brokers, sasl }) =>
 /**
  * Reads from the beginning. With a `group`, it starts at that group's offsets, and commits what it has read.
  * @param {Settings} settings @param {string[]} topics
- * @param {{ group?: string, readUncommitted?: boolean, limits?: Record<string, number> }} [options] limits: how many
- *   records of each partition to read, instead of all
+ * @param {{ group?: string, readUncommitted?: boolean, limits?: Record<string, number>, offsets?: Record<string, number[]> }} [options]
+ *   limits: how many records of each partition to read, instead of all. offsets: gets those of the records
  */
-export async function readTopics(settings, topics, { group, readUncommitted = false, limits } = {}) {
+export async function readTopics(settings, topics, { group, readUncommitted = false, limits, offsets = {} } = {}) {
   const groupId = group ?? randomUUID()
   const kafka = kafkaOf(settings)
   const [admin, consumer] = [kafka.admin(), kafka.consumer({ groupId, readUncommitted, maxWaitTimeInMs: 50 })]
@@ -48,6 +48,7 @@ export async function readTopics(settings, topics, { group, readUncommitted = fa
       for (const { partition, low, high } of await admin.fetchTopicOffsets(topic)) {
         const name = `${topic}/${partition}`
         records[name] = []
+        offsets[name] = []
         const hasMore = limits ? limits[name] > 0 : committed.get(name) !== high && low !== high
         if (hasMore) unread.set(name, Number(high))
       }
@@ -65,6 +66,7 @@ export async function readTopics(settings, topics, { group, readUncommitted = fa
         const name = `${topic}/${partition}`
         if (records[name].length === limits?.[name]) return
         records[name].push(describe(message))
+        offsets[name].push(Number(message.offset))
         next.set(name, { topic, partition, offset: String(Number(message.offset) + 1), metadata: `read ${name}` })
       },
     })

@@ -7,7 +7,7 @@ import { contentsOf } from './migration.mjs'
 
 /** @typedef {import('./migration.mjs').Migration} Migration */
 
-/** The cluster stops in the middle of a transaction. Its folder stays as it is, and a late rerun changes nothing. @param {Migration} migration */
+/** The cluster stops in the middle of a transaction. Its folder stays as it is, and a late rerun is refused. @param {Migration} migration */
 export async function fromFolder(migration) {
   const { shop } = migration
   await shop.beginPayment()
@@ -19,7 +19,7 @@ export async function fromFolder(migration) {
   await migration.processRest()
 
   const used = await migration.targetState()
-  await migration.start(shop.dataDir).succeeded()
+  assert.equal((await migration.start(shop.dataDir).ended).status, 3)
   assert.deepEqual(await migration.targetState(), used)
   assert.deepEqual(await contentsOf(shop.dataDir), files)
 }

@@ -50,6 +50,7 @@ export class Shop {
   messages = { emails: [], invoices: [], shipping: [] }
   /** @type {import('../../../../dist/sdk/node.js').Cluster} */ cluster
   /** @type {import('./apps.mjs').Settings} */ settings
+  managementUrl = ''
   /** For the data folder, snapshots and temporary files. */ folder = ''
   /** Each record has its own timestamp, from two years ago on. */ #clock = Date.now() - 730 * DAY_MS
   #t
@@ -66,7 +67,8 @@ export class Shop {
     defer(t, () => rm(shop.folder, { recursive: true }))
     const cluster = await createCluster({ dataDir: shop.dataDir, profile: 'lab', config: CONFIG })
     defer(t, () => cluster.close())
-    const brokers = await cluster.listen({ amqpPort: 0 })
+    const brokers = await cluster.listen({ amqpPort: 0, managementPort: 0 })
+    shop.managementUrl = brokers.managementUrl
     shop.cluster = cluster
     shop.settings = { brokers: [...brokers], amqpUrl: brokers.amqpUrl }
     await shop.#fill()

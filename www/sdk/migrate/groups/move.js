@@ -20,6 +20,7 @@ const PAUSE_MS = 20
 const NAME_BYTES_MAX = 32767
 /** Kafka's default of `offset.metadata.max.bytes`, which counts characters. Reading the target's needs a cluster ACL. */
 const METADATA_LENGTH = 4096
+const OR_LEAVE_OUT = 'or leave the group out with --group'
 
 /**
  * @typedef {'group' | 'share group'} Kind
@@ -31,9 +32,9 @@ const METADATA_LENGTH = 4096
  * @property {number} partition
  * @property {number} from the source's offset
  * @property {string | null} metadata
- * @property {number} to its translation
+ * @property {number} to its translation, or -1 until the records are copied
  * @property {number} replaces the group's offset on the target, or -1
- * @property {boolean} isCurrent an earlier run has set it
+ * @property {boolean} isCurrent the target has it. Until `to` is known, the progress group tells
  */
 
 /** @param {{ topic: string, partition: number }} place */
@@ -49,7 +50,7 @@ export class GroupMove {
 
   /**
    * @param {{ isLive: boolean, topics: import('../step.js').MovedTopics, onTarget: Map<string, Kind>,
-   *   log: import('../../kafka/common/logger.js').Logger }} shared
+   *   needsAnotherRun: (warning: string) => void }} shared
    * @param {string} name @param {Kind | undefined} kind undefined if the group has only configs
    */
   constructor(shared, name, kind) {
@@ -79,12 +80,12 @@ export class GroupMove {
 
   /** Only reads. @param {Admins} admins @param {boolean} takesAny true if the group moves even without offsets */
   async plan({ source, target }, takesAny) {
-    const { isLive, onTarget } = this.#shared
+    const { isLive, onTarget, needsAnotherRun } = this.#shared
     const found = noFindings()
     const subject = { kind: this.#kind ?? 'group', name: this.name }
-    const commits = await this.#sourceCommits(source)
+    const commits = await this.#movedCommits(source, this.#kind)
     const unusable = commits.length > 0 && this.#whyUnusable()
-    if (unusable) return { ...found, leftOut: [{ ...subject, text: unusable, losesMessages: false }] }
+    if (unusable) return { ...found, leftOut: [{ ...subject, text: unusable, losesMessages: true }] }
     this.positions = commits.map(({ offset, ...rest }) => ({
       ...rest,
       from: offset,
@@ -95,9 +96,18 @@ export class GroupMove {
     const configs =
       commits.length > 0 || takesAny ? await ownConfigs(source, GROUP, this.name).catch(unlessLacking({})) : {}
     const hasConfigs = Object.keys(configs).length > 0
+    const keys = new Set(commits.map(keyOf))
+    const onTargetToo = await this.#movedCommits(target, onTarget.get(this.name)).catch((error) =>
+      error.type === 'GROUP_AUTHORIZATION_FAILED' ? [] : Promise.reject(error),
+    )
+    const extra = onTargetToo.find((commit) => !keys.has(keyOf(commit)))
+    if (extra) {
+      const text = `it has an offset in ${keyOf(extra)} on the target, and none in the source. Delete the group there, ${OR_LEAVE_OUT}`
+      found.conflicts.push({ ...subject, text })
+    }
     if (commits.length === 0 && !hasConfigs) return found
     if (isLive && commits.length > 0 && (await hasMembers(source, this.name)))
-      found.warnings.push(
+      needsAnotherRun(
         `Group '${this.name}' has members in the source. Stop them, and migrate again to move their last offsets`,
       )
 
@@ -108,7 +118,7 @@ export class GroupMove {
       if (this.#kind === 'share group' && !onTarget.has(this.name) && access.allows('Describe')) {
         const reason = await whyNoShareGroups(target, this.name)
         if (reason) {
-          found.leftOut.push({ ...subject, text: `the target has no share groups (${reason})`, losesMessages: false })
+          found.leftOut.push({ ...subject, text: `the target has no share groups (${reason})`, losesMessages: true })
           return found
         }
       }
@@ -122,7 +132,7 @@ export class GroupMove {
       const missing = access.missing(['DescribeConfigs', 'AlterConfigs'])
       found.missingPermissions.push(...missing)
       const omissions = missing.length === 0 ? await this.#planConfigs(target, configs) : []
-      found.leftOut.push(...omissions.map((text) => ({ ...subject, text, losesMessages: false })))
+      found.leftOut.push(...omissions.map((text) => ({ ...subject, text, losesMessages: true })))
     }
     if (this.#metadataLength > METADATA_LENGTH)
       found.warnings.push(
@@ -142,7 +152,7 @@ export class GroupMove {
     if (Object.keys(this.#configs).length > 0) await this.#alter(target, this.#configs)
     if (this.positions.length === 0) return false
     // Applications may have started on the target while the records were copied.
-    const conflict = this.#toSet.length > 0 && (await this.#compare(target))
+    const conflict = await this.#compare(target)
     if (conflict) throw new KafkaJSNonRetriableError(`Group '${groupId}': ${conflict}`)
     const toSet = this.#toSet
     await this.#record(target, toSet, true)
@@ -163,18 +173,15 @@ export class GroupMove {
   }
 
   /** @param {Admins} admins */
-  async verify({ source, target }) {
-    const { isLive, log } = this.#shared
-    const toSet = this.#toSet
-    const commits = toSet.length > 0 ? await commitsOf(target, this.name, this.#kind) : new Map()
-    const wrong = toSet.find((position) => {
+  async verify({ target }) {
+    const commits = await commitsOf(target, this.name, this.positions.length > 0 ? this.#kind : undefined)
+    const wrong = this.positions.find((position) => {
       const commit = commits.get(keyOf(position))
       return commit?.offset !== position.to || commit.metadata !== position.metadata
     })
-    // A consumer that has joined since then commits its own offsets.
-    if (wrong && !(await hasMembers(target, this.name)))
+    if (wrong)
       throw new KafkaJSNonRetriableError(
-        `Group '${this.name}' lacks offset ${wrong.to} in ${keyOf(wrong)} on the target`,
+        `Group '${this.name}' lacks offset ${wrong.to} in ${keyOf(wrong)} on the target. Delete the group there, ${OR_LEAVE_OUT}`,
       )
     const names = Object.keys(this.#configs)
     const areSet = async () => {
@@ -183,15 +190,22 @@ export class GroupMove {
     }
     if (names.length > 0 && !(await askUntil(areSet, PAUSE_MS)))
       throw new KafkaJSNonRetriableError(`Group '${this.name}' lacks ${listed(this.#configs)} on the target`)
-    if (!isLive) return
-    const planned = new Map(this.positions.map((position) => [keyOf(position), position.from]))
-    if ((await this.#sourceCommits(source)).some((commit) => planned.get(keyOf(commit)) !== commit.offset))
-      log.warn(`Group '${this.name}' has committed in the source during the migration. Stop it, and migrate again`)
   }
 
-  /** @param {Admin} source */
-  async #sourceCommits(source) {
-    const commits = this.#kind ? [...(await commitsOf(source, this.name, this.#kind)).values()] : []
+  /** Looks for changes in a running source. @param {Admins} admins @param {Kind | undefined} kind the group's, by now */
+  async checkSource({ source }, kind) {
+    if (this.#whyUnusable()) return
+    const planned = new Map(this.positions.map((position) => [keyOf(position), position.from]))
+    const commits = await this.#movedCommits(source, kind)
+    if (commits.length !== planned.size || commits.some((commit) => planned.get(keyOf(commit)) !== commit.offset))
+      this.#shared.needsAnotherRun(
+        `Group '${this.name}' has committed in the source during the migration. Stop it, and migrate again`,
+      )
+  }
+
+  /** The group's offsets in the topics that move. @param {Admin} admin @param {Kind | undefined} kind */
+  async #movedCommits(admin, kind) {
+    const commits = [...(await commitsOf(admin, this.name, kind)).values()]
     return commits.filter(({ topic }) => this.#shared.topics.names.has(topic))
   }
 
@@ -200,10 +214,9 @@ export class GroupMove {
    * @param {Admin} target @param {Map<string, Kind>} [onTarget] its groups, which saves asking for those that it lacks
    */
   async #compare(target, onTarget) {
-    const advice = 'or leave the group out with --group'
     const kind = onTarget ? onTarget.get(this.name) : this.#kind
     if (kind && kind !== this.#kind)
-      return `the target has a ${kind === 'group' ? 'consumer group' : kind} of this name. Delete it, ${advice}`
+      return `the target has a ${kind === 'group' ? 'consumer group' : kind} of this name. Delete it, ${OR_LEAVE_OUT}`
     const hasProgress = onTarget?.has(this.#progressGroup) ?? true
     const recorded = await commitsOf(target, this.#progressGroup, hasProgress ? 'group' : undefined)
     const commits = await commitsOf(target, this.name, kind)
@@ -219,15 +232,15 @@ export class GroupMove {
       }
       this.#hasBegun ||= record !== undefined
       position.replaces = commit?.offset ?? -1
-      const isUnset = !commit || (commit.offset === fields.replaces && commit.offset !== record?.offset)
-      position.isCurrent = !isUnset && fields.from === position.from
-      if (position.isCurrent) position.to = Number(record?.offset)
-      else if (!isUnset && commit.offset !== record?.offset) foreign ??= commit
+      const expected = position.to >= 0 ? position.to : fields.from === position.from ? record?.offset : undefined
+      position.isCurrent = commit !== undefined && commit.offset === expected && commit.metadata === position.metadata
+      if (commit && !position.isCurrent && ![record?.offset, fields.replaces].includes(commit.offset))
+        foreign ??= commit
     }
     if (foreign)
-      return `it has its own offset on the target (${foreign.offset} in ${keyOf(foreign)}), which is not overwritten. Delete the group there, ${advice}`
+      return `it has its own offset on the target (${foreign.offset} in ${keyOf(foreign)}), which is not overwritten. Delete the group there, ${OR_LEAVE_OUT}`
     if (kind && this.#toSet.length > 0 && (await hasMembers(target, this.name)))
-      return `it has members on the target. Stop them, ${advice}`
+      return `it has members on the target. Stop them, ${OR_LEAVE_OUT}`
   }
 
   /** @param {Admin} target @param {Position[]} positions @param {boolean} isPending */

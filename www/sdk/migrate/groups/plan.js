@@ -18,9 +18,13 @@ export async function planGroups(context) {
   const inSource = options.groups?.length === 0 ? new Map() : await sourceGroups(context)
   const unknown = options.groups?.find((name) => !inSource.has(name))
   if (unknown) throw new TabmqOptionError('groups', `the source has no group '${unknown}'`)
-  const names = (options.groups ?? [...inSource.keys()].filter((name) => !PROGRESS_GROUP.test(name))).slice().sort()
-  const onTarget = names.length > 0 ? await withAdmin(target, signal, groupKinds) : new Map()
-  const shared = { isLive: source.isLive, topics, onTarget, log: context.log }
+  const onTarget = options.groups?.length === 0 ? new Map() : await withAdmin(target, signal, groupKinds)
+  // The source may have deleted a group since an earlier run.
+  const moved = [...onTarget.keys()].filter((name) => onTarget.has(`${topics.progressId}.${name}`))
+  const selected = (/** @type {string[]} */ known) =>
+    [...new Set(options.groups ?? known.filter((name) => !PROGRESS_GROUP.test(name)))].sort()
+  const names = selected([...inSource.keys(), ...moved])
+  const shared = { isLive: source.isLive, topics, onTarget, needsAnotherRun: context.needsAnotherRun }
   const all = names.map((name) => new GroupMove(shared, name, inSource.get(name)))
   // A group without offsets belongs to no topic, so a choice of topics leaves it out.
   const takesAny = options.groups !== undefined || options.topics === undefined
@@ -50,6 +54,14 @@ export async function planGroups(context) {
       return { groups: areSet.filter(Boolean).length }
     },
     verify: async (watching) => void (await forEach(watching, (move, admins) => move.verify(admins))),
+    async finish() {
+      if (!source.isLive || options.groups?.length === 0) return
+      const kinds = await withAdmin(source.kafka, signal, groupKinds)
+      const planned = new Map(all.map((move) => [move.name, move]))
+      await mapWithAdmins(context, selected([...names, ...kinds.keys()]), (name, admins) =>
+        (planned.get(name) ?? new GroupMove(shared, name, undefined)).checkSource(admins, kinds.get(name)),
+      )
+    },
   }
 }
 
@@ -85,7 +97,6 @@ function sourceGroups({ source, signal }) {
 async function translate(topics, positions) {
   /** @type {Map<string, typeof positions>} */ const byPartition = new Map()
   for (const position of positions) {
-    if (position.isCurrent) continue
     const key = `${position.topic} ${position.partition}`
     if (!byPartition.get(key)?.push(position)) byPartition.set(key, [position])
   }

@@ -1,14 +1,13 @@
 // Gives the target's journal the state of the source's.
 //
 // 1. A marker keeps queue servers away (src/files/journal/marker.rs). Each run has its own, and deletes those of earlier
-//    runs, so a run that was only suspended notices its successor.
+//    runs, so a run that was only suspended notices its successor. The leader refuses its writes, too.
 // 2. The copier appends the source's records. If a live source has deleted some meanwhile, the source's next state is
 //    taken, which has them again at later offsets or no longer needs them.
 // 3. Tombstones delete the keys that only the target has, and the positions in topics are translated.
 // 4. When the states are equal and all steps of the migration are verified, the marker is deleted.
-import { journalFence, journalMarker, queuePositionRecord } from '../../tabmq.js'
+import { journalBatch, journalFence, journalMarker, queuePositionRecord } from '../../tabmq.js'
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError } from '../../base/index.js'
-import { asking } from '../../platform/index.js'
 import { askAllUntil, topicIdOf } from '../../kafka/index.js'
 import { mapWithAdmins, withAdmin } from '../admins.js'
 import { readingsOf } from './queues.js'
@@ -17,8 +16,9 @@ import { checkTopic } from './topic.js'
 
 /** The most states of a live source that are tried. */
 const ROUNDS_MAX = 20
-const RECORDS_AT_ONCE = 5000
-const AGAIN = `Delete the topic ${JOURNAL_TOPIC} on the target, and run the migration again`
+/** The size of a batch of tombstones and positions, and what a record needs besides its key. */
+const [BATCH_BYTES, RECORD_BYTES] = [1 << 16, 40]
+const AGAIN = `Unless applications already use the target's queues, delete the topic ${JOURNAL_TOPIC} there, and run the migration again`
 
 /**
  * @typedef {import('./reader.js').JournalReader} JournalReader
@@ -31,6 +31,7 @@ const AGAIN = `Delete the topic ${JOURNAL_TOPIC} on the target, and run the migr
  * @property {string} prefix begins the names of this source's markers
  * @property {import('../../index.js').TopicSpec | undefined} spec if the target lacks the topic
  * @property {boolean} differs false if the target has the state, though maybe other positions
+ * @property {boolean} isServed true if a queue server has started on the target, so that nothing may be written
  */
 
 export class JournalMove {
@@ -49,14 +50,14 @@ export class JournalMove {
 
   /** @param {import('../step.js').Watching} watching */
   async run({ onProgress }) {
-    const { from, to, differs } = this.#parts
+    const { from, to, differs, isServed } = this.#parts
     await this.begin()
     if (differs) await this.#copy(onProgress)
     this.#positions = await this.#translatedPositions()
     const positions = this.#wrongPositions().map(({ queue, partition, topicId, offset }) =>
       queuePositionRecord(queue, partition, topicId, offset),
     )
-    if (!differs && positions.length === 0) return
+    if (isServed || (!differs && positions.length === 0)) return
     await this.#mark()
     await this.#readTarget()
     await this.#send([...to.difference(from).extra.map((key) => ({ key, value: null })), ...positions])
@@ -64,7 +65,6 @@ export class JournalMove {
 
   /** The target's index was built from what its brokers have returned. */
   async verify() {
-    if (!this.#marker) return
     const { from, to } = this.#parts
     await this.#readTarget()
     const { missing, extra } = to.difference(from)
@@ -80,9 +80,10 @@ export class JournalMove {
 
   async #mark() {
     if (this.#marker) return
-    const { context, to, prefix, spec } = this.#parts
+    const { context, to, copy, prefix, spec } = this.#parts
     const planned = to.end
     if (spec) await withAdmin(context.target, context.signal, (admin) => create(admin, spec))
+    await copy.open()
     await to.read()
     const earlier = to.status().markers.filter(({ name }) => name.startsWith(prefix))
     await this.#withdraw(earlier.filter(({ isValid }) => !isValid))
@@ -107,8 +108,7 @@ export class JournalMove {
   async #readTarget() {
     const { to } = this.#parts
     await to.read()
-    if (!to.status().markers.some(({ name }) => name === this.#marker))
-      throw new KafkaJSNonRetriableError(`Another run of this migration has taken over the topic ${JOURNAL_TOPIC}`)
+    if (this.#marker && !to.status().markers.some(({ name }) => name === this.#marker)) throw takenOver()
   }
 
   /** @param {import('../step.js').Watching['onProgress']} onProgress */
@@ -123,7 +123,7 @@ export class JournalMove {
     }
     await afterChunk({ left: Infinity })
     for (let round = 1; ; round++) {
-      await copy.run({ until: from.end, onProgress: afterChunk })
+      await copy.run({ until: from.end, onProgress: afterChunk }).catch(explainFencing)
       const [{ missing }, { end }] = [to.difference(from), from]
       if (missing === 0) return
       if (round === ROUNDS_MAX) throw tooBusy('source')
@@ -158,15 +158,10 @@ export class JournalMove {
 
   /** @param {{ key: Uint8Array, value: Uint8Array | null }[]} records */
   async #send(records) {
-    const { target, signal } = this.#parts.context
-    const producer = target.producer({ allowAutoTopicCreation: false })
-    try {
-      for (let at = 0; at < records.length; at += RECORDS_AT_ONCE) {
-        const messages = records.slice(at, at + RECORDS_AT_ONCE).map((record) => ({ ...record, partition: 0 }))
-        await asking(() => producer.send({ topic: JOURNAL_TOPIC, acks: -1, messages }), signal)
-      }
-    } finally {
-      await producer.disconnect({ force: true }).catch(() => {})
+    for (let first = 0, end = 0; first < records.length; first = end) {
+      for (let bytes = 0; end < records.length && bytes < BATCH_BYTES;)
+        bytes += RECORD_BYTES + records[end++].key.length
+      await this.#parts.copy.append(journalBatch(records.slice(first, end), Date.now())).catch(explainFencing)
     }
   }
 }
@@ -184,6 +179,14 @@ async function create(admin, spec) {
 /** @param {number} count */
 const differing = (count) =>
   new KafkaJSNonRetriableError(`The target's ${JOURNAL_TOPIC} differs from the source's in ${count} records. ${AGAIN}`)
+
+const takenOver = () =>
+  new KafkaJSNonRetriableError(`Another run of this migration has taken over the topic ${JOURNAL_TOPIC}`)
+
+/** @param {Error & { type?: string }} error */
+function explainFencing(error) {
+  throw ['INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED'].includes(error.type ?? '') ? takenOver() : error
+}
 
 const inUse = () =>
   new KafkaJSNonRetriableError(

@@ -3,14 +3,15 @@
 //   missing, empty, or only a server's defaults    the source's state is written
 //   has a marker of this source                    the move is resumed
 //   ends with the end of this source's move        it gets what the source has gained since
-//   was moved, and a server has started since      nothing: the source's state would bring back acknowledged messages
+//   was moved, and a server has started since      it is only compared: writing could bring back acknowledged messages
 //   anything else                                  a conflict
 import { JOURNAL_TOPIC } from '../../base/index.js'
 import { RecordCopier } from '../../remote/index.js'
 import { withAdmin } from '../admins.js'
 import { missingOn, permission } from '../permissions.js'
+import { QUEUES_CHANGED, onlyInMemory } from './memory.js'
 import { JournalMove } from './move.js'
-import { itemsOf, laterMessages, offsetWarnings, onlyInMemory, readingsOf, withoutTopics } from './queues.js'
+import { differenceOf, itemsOf, offsetWarnings, readingsOf, withoutTopics } from './queues.js'
 import { JournalReader } from './reader.js'
 import { checkTopic, configsOf, hasServer, negotiateTopic, partitionsOf } from './topic.js'
 
@@ -43,7 +44,8 @@ class JournalStep {
   /** @type {string[]} */ warnings = []
   #context
   /** @type {{ close: () => unknown }[]} */ #open = []
-  /** @type {{ move: JournalMove, from: JournalReader, action: Action } | undefined} */ #work
+  /** @type {JournalReader | undefined} */ #source
+  /** @type {{ move: JournalMove, from: JournalReader, to: JournalReader, action: Action } | undefined} */ #work
 
   /** @param {Context} context */
   constructor(context) {
@@ -58,6 +60,7 @@ class JournalStep {
     const needed = {
       topics: { [JOURNAL_TOPIC]: ['Read', 'Write', 'DescribeConfigs'] },
       groups: { [copier.id]: ['Read'] },
+      transactionalIds: [copier.id],
     }
     const missing = await missingOn(target, 'kafka', needed, signal)
     const sourceTopicId = await source.topicId(JOURNAL_TOPIC)
@@ -70,24 +73,17 @@ class JournalStep {
     const isMarked = markers.some(({ name }) => name.startsWith(prefix))
     const hasBegun = isMarked || (copy?.next !== undefined && markers.length === 0)
 
-    await from.read(copy?.next ?? 0)
-    const lastMovedId = from.status().lastId
     await from.read()
-    this.leftOut = await onlyInMemory(source, from)
-    const { hasOnlyDefaults, isNewer, markers: own } = from.status()
+    this.leftOut = await onlyInMemory(this.#context, from)
+    const { hasOnlyDefaults, isNewer, hasHoles, markers: own } = from.status()
+    if (hasHoles) source.holes.push({ topic: JOURNAL_TOPIC, partition: 0 })
+    this.#source = from
     if (hasOnlyDefaults && own.length === 0 && !hasBegun) return
     this.missingPermissions = missing
     this.items = itemsOf(from.queues(), partitions > 0 ? 'reuse' : 'create')
     if (isNewer) return this.#conflict('a newer tabmq has written it. Migrate with that version')
     if (own.length > 0)
       return this.#conflict('the source has only a part of it, because a migration to there has not finished')
-    if (hasBegun && !isMarked && !isUnused) {
-      this.items = itemsOf(from.queues(), 'none')
-      this.leftOut = laterMessages(from.queues(lastMovedId))
-      return void this.warnings.push(
-        'A queue server has started on the target since the queues moved, so they stay as they are',
-      )
-    }
 
     const readings = await readingsOf(this.#context, from)
     this.leftOut = [...this.leftOut, ...(await withoutTopics(this.#context, readings))]
@@ -98,11 +94,18 @@ class JournalStep {
     if ((copy.next ?? 0) > from.end) this.#conflict(`the source has fewer records than were copied. ${OR_DELETE}`)
     const difference = to.difference(from)
     const differs = !hasBegun || isMarked || difference.missing + difference.extra.length > 0
+    const isServed = hasBegun && !isMarked && !isUnused
+    if (isServed && differs)
+      this.#conflict(
+        `a queue server has started on the target since the queues moved, and ${differenceOf(from, to)}. ` +
+          'If applications already use the queues there, pass --no-queues. To start over, stop that server and delete this topic on the target',
+      )
     const action = !differs ? 'none' : hasBegun ? 'resume' : this.items[0].action
     this.items = itemsOf(from.queues(), action)
     this.#work = {
-      move: new JournalMove({ context: this.#context, from, to, copy, prefix, spec, differs }),
+      move: new JournalMove({ context: this.#context, from, to, copy, prefix, spec, differs, isServed }),
       from,
+      to,
       action,
     }
   }
@@ -122,23 +125,29 @@ class JournalStep {
   /** @param {import('../step.js').Watching} watching */
   async verify({ onProgress }) {
     if (!this.#work) return
-    const { move, from } = this.#work
+    const { move } = this.#work
     onProgress({ name: JOURNAL_TOPIC, done: 0, of: 1 })
     await move.verify()
     onProgress({ name: JOURNAL_TOPIC, done: 1, of: 1 })
-    if (!this.#context.source.isLive) return
-    const summary = () => JSON.stringify([from.status().lastId, from.queues(), from.positions()])
-    const moved = summary()
-    await from.read()
-    if (summary() !== moved)
-      this.warnings.push(
-        "The source's queues have changed during the migration. Stop their clients and migrate again " +
-          'before you start a queue server on the target',
-      )
   }
 
   async finish() {
     await this.#work?.move.finish()
+    if (this.#context.source.isLive && this.#source && (await this.#hasChanged(this.#source)))
+      this.#context.needsAnotherRun(QUEUES_CHANGED)
+  }
+
+  /** @param {JournalReader} from */
+  async #hasChanged(from) {
+    const summary = () => JSON.stringify([from.status().lastId, from.positions()])
+    const moved = summary()
+    await from.read()
+    const difference = this.#work?.to.difference(from)
+    const differs = difference ? difference.missing + difference.extra.length > 0 : !from.status().hasOnlyDefaults
+    if (differs || summary() !== moved) return true
+    return (
+      !this.#context.options.allowLoss && (await onlyInMemory(this.#context, from)).some((one) => one.losesMessages)
+    )
   }
 
   async close() {
@@ -149,7 +158,6 @@ class JournalStep {
   #openSource() {
     const { source, signal } = this.#context
     return withAdmin(source.kafka, signal, async (admin) => {
-      // A user who may not see the topic can't move it.
       if (!(await admin.describeTopics()).topics.some(({ name }) => name === JOURNAL_TOPIC)) return undefined
       const kept = source.isLive ? Number((await configsOf(admin)).get('delete.retention.ms') ?? 0) : Infinity
       return this.#keep(new JournalReader(source.kafka, 'source', signal, kept))

@@ -17,9 +17,9 @@ import { mapWithAdmins } from '../admins.js'
  */
 
 /** @param {{ vhost: string, name: string }} queue */
-const nameOf = ({ vhost, name }) => (vhost === '/' ? name : `${name} (vhost ${vhost})`)
+export const nameOf = ({ vhost, name }) => (vhost === '/' ? name : `${name} (vhost ${vhost})`)
 /** @param {number} count @param {string} noun */
-const counted = (count, noun) => `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
+export const counted = (count, noun) => `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 /** @param {Queue[]} queues */
 const messagesIn = (queues) => queues.reduce((sum, { messages }) => sum + messages, 0)
 /** @param {Error & { type?: string }} error */
@@ -97,42 +97,17 @@ export function offsetWarnings(journal, readings) {
   ]
 }
 
-/** The messages that the source has gained since the target's queues were first served. @param {Queue[]} gained @returns {Omission[]} */
-export function laterMessages(gained) {
-  return gained
-    .filter(({ messages }) => messages > 0)
-    .map((queue) => ({
-      kind: queue.kind,
-      name: nameOf(queue),
-      text: `has gained ${counted(queue.messages, 'message')} that can't follow, because a queue server has started on the target since the queues moved`,
-      losesMessages: true,
-    }))
-}
+/** The length of each durable queue, by its name. @param {JournalReader} journal */
+export const lengthsOf = (journal) =>
+  new Map(journal.queues().flatMap((one) => (one.kind === 'queue' ? [[nameOf(one), one.messages]] : [])))
 
-/**
- * What only the memory of a running server has. The numbers are known if this process has its queues open, and they are quiet.
- * @param {Pick<import('../source/open.js').OpenSource, 'isLive' | 'queues'>} source @param {JournalReader} journal @returns {Promise<Omission[]>}
- */
-export async function onlyInMemory(source, journal) {
-  if (!source.isLive) return []
-  const { end } = journal
-  const answer = await source.queues?.api('GET', '/api/queues').catch(() => undefined)
-  if (answer?.status === 200) await journal.read()
-  if (answer?.status !== 200 || journal.end !== end) {
-    const text =
-      "transient messages and non-durable queues are only in the memory of the source's queue server, and stay behind"
-    return [{ kind: 'journal', name: JOURNAL_TOPIC, text, losesMessages: false }]
-  }
-  const key = (/** @type {{ vhost: string, name: string }} */ { vhost, name }) => JSON.stringify([vhost, name])
-  const stored = new Map(journal.queues().flatMap((one) => (one.kind === 'queue' ? [[key(one), one.messages]] : [])))
-  const queues = /** @type {{ vhost: string, name: string, type: string, messages: number }[]} */ (answer.body)
-  return queues.flatMap((queue) => {
-    const isDurable = stored.has(key(queue))
-    const lost = queue.messages - (stored.get(key(queue)) ?? 0)
-    if (queue.type === 'stream' || (isDurable && lost <= 0)) return []
-    const text = isDurable
-      ? `${counted(lost, 'transient message')} would stay behind`
-      : `is not durable, and stays behind with ${counted(lost, 'message')}`
-    return [{ kind: 'queue', name: nameOf(queue), text, losesMessages: lost > 0 }]
-  })
+/** Names one difference between two journals that are not equal. @param {JournalReader} from @param {JournalReader} to */
+export function differenceOf(from, to) {
+  const [source, target] = [from, to].map(lengthsOf)
+  const name = [...source.keys(), ...target.keys()].find((one) => source.get(one) !== target.get(one))
+  if (name === undefined) return "their messages or definitions differ from the source's"
+  const [here, there] = [source.get(name), target.get(name)].map((length) =>
+    length === undefined ? 'is missing' : `has ${counted(length, 'message')}`,
+  )
+  return `queue '${name}' ${here} in the source, but ${there} on the target`
 }

@@ -18,7 +18,7 @@ const FOLLOW_MS = 60_000
  * @typedef {{ id: number, vhost: string, name: string, kind: 'queue' | 'stream' | 'exchange', topic?: string,
  *   messages: number }} Queue `topic`: that of a stream, or `x-kafka-topic`
  * @typedef {{ queue: number, partition: number, offset: number, topicId?: string }} Position
- * @typedef {{ lastId: number, isUnused: boolean, isNewer: boolean, hasOnlyDefaults: boolean,
+ * @typedef {{ lastId: number, isUnused: boolean, isNewer: boolean, hasHoles: boolean, hasOnlyDefaults: boolean,
  *   markers: { name: string, isValid: boolean }[] }} Status
  */
 
@@ -59,9 +59,9 @@ export class JournalReader {
     return this.#index.status()
   }
 
-  /** @param {number} [afterId] counts only the messages with higher ids @returns {Queue[]} */
-  queues(afterId = 0) {
-    return this.#index.queues(afterId)
+  /** @returns {Queue[]} */
+  queues() {
+    return this.#index.queues()
   }
 
   /** @returns {Position[]} */
@@ -79,12 +79,12 @@ export class JournalReader {
     return this.#index.difference(source.#index)
   }
 
-  /** Reads what the journal has gained. With `until`, the state is not complete. @param {number} [until] */
-  async read(until = Infinity) {
+  /** Reads what the journal has gained. */
+  async read() {
     /** @type {string | undefined} */ let lastSlowPass
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const [began, since, gaps] = [performance.now(), this.#readAt, this.#index.gaps()]
-      const isWhole = await this.#follow(until)
+      const isWhole = await this.#follow()
       const isCompacted = this.#index.gaps() > (since === undefined ? 0 : gaps)
       const isSlow = isCompacted && performance.now() - (since ?? began) >= this.#tombstonesMs
       // If two passes find the same gaps, nothing was removed in between.
@@ -96,8 +96,8 @@ export class JournalReader {
     throw tooBusy(this.#side)
   }
 
-  /** Resolves with false if records were deleted before they were read. @param {number} until */
-  async #follow(until) {
+  /** Resolves with false if records were deleted before they were read. */
+  async #follow() {
     let fetched = await this.#fetch(this.#readAt === undefined ? undefined : this.end)
     if (fetched && this.#readAt === undefined) {
       this.#index.free()
@@ -105,8 +105,8 @@ export class JournalReader {
     }
     const [firstEnd, gaps] = [fetched?.highWatermark ?? 0, this.#index.gaps()]
     for (let deadline = Infinity; fetched; fetched = await this.#fetch(this.end)) {
-      this.#add(fetched.bytes, until)
-      if (this.end >= Math.min(until, fetched.highWatermark)) return true
+      this.#add(fetched.bytes)
+      if (this.end >= fetched.highWatermark) return true
       if (this.end < firstEnd) continue
       if (this.#index.gaps() === gaps) return true
       deadline = Math.min(deadline, performance.now() + FOLLOW_MS)
@@ -123,10 +123,10 @@ export class JournalReader {
     })
   }
 
-  /** @param {Uint8Array} bytes @param {number} until */
-  #add(bytes, until) {
+  /** @param {Uint8Array} bytes */
+  #add(bytes) {
     try {
-      this.#index.add(bytes, until)
+      this.#index.add(bytes)
     } catch (error) {
       throw this.#damaged(error)
     }

@@ -1,6 +1,7 @@
 // The journal's topic on the target. src/files/journal/topic.rs defines its configs, for the queue server too.
 import { JournalNegotiation, checkJournalTopic } from '../../tabmq.js'
 import { ConfigResourceTypes, JOURNAL_TOPIC } from '../../base/index.js'
+import { withAdmin } from '../admins.js'
 
 /** The errors for a config or a replication factor that a cluster does not know or allow. */
 const REFUSALS = ['POLICY_VIOLATION', 'INVALID_CONFIG', 'INVALID_REQUEST', 'INVALID_REPLICATION_FACTOR']
@@ -26,6 +27,14 @@ export async function partitionsOf(admin) {
     throw error
   }
 }
+
+/** True if a source may have a journal that it does not list. @param {import('../step.js').Source} source @param {AbortSignal} signal */
+export const hidesJournal = async ({ isLive, kafka }, signal) =>
+  isLive &&
+  withAdmin(kafka, signal, partitionsOf).then(
+    () => false,
+    (error) => error?.type === 'TOPIC_AUTHORIZATION_FAILED' || Promise.reject(error),
+  )
 
 /** The configs in effect. @param {Admin} admin @returns {Promise<Map<string, string>>} */
 export async function configsOf(admin) {

@@ -7,7 +7,8 @@ import { openSnapshotSource } from './snapshot.js'
 
 /**
  * @typedef {import('../step.js').Source & { failed: AbortSignal, check: () => Promise<void>,
- *   queues?: Pick<import('../../amqp.js').Queues, 'api'> }} OpenSource `queues`: the open queue server of a live cluster. `failed` is
+ *   queues?: Pick<import('../../amqp.js').Queues, 'api' | 'state'>, isOnlyHere: boolean }} OpenSource `queues`: the open queue server
+ *   of a live cluster. `isOnlyHere`: no other process or tab can have opened its queues. `failed` is
  *   aborted, with the error, when the source can't be read any more. `check` rejects with that error, or if the source has
  *   changed. `warnings` can grow until the source is closed.
  * @typedef {{ signal?: AbortSignal | undefined, tell: (text: string) => void }} Opening
@@ -15,7 +16,7 @@ import { openSnapshotSource } from './snapshot.js'
 /**
  * A folder or a snapshot. Without `id` and `topicId`, those of its cluster are the same in each run.
  * @typedef {Pick<OpenSource, 'description' | 'warnings' | 'failed' | 'check' | 'close'> & Partial<Pick<OpenSource, 'id' |
- *   'topicId'>> & { cluster: import('../../index.js').Cluster }} StoredSource
+ *   'topicId' | 'holes'>> & { cluster: import('../../index.js').Cluster }} StoredSource
  */
 
 const CLIENT = { clientId: 'tabmq-migrate' }
@@ -42,8 +43,10 @@ export async function openSource(from, { signal, onProgress } = {}) {
       topicId: (topic) => ask((admin) => topicIdOf(admin, topic)),
       isLive: !stored,
       queues: /** @type {import('../../tabs/cluster-tab.js').ClusterTab} */ (from)[QUEUE_LINK]?.queues,
+      isOnlyHere: Boolean(openPath) && !(from instanceof Kafka),
       description: `the running cluster ${clusterId}`,
       warnings: [],
+      holes: [],
       failed: new AbortController().signal,
       check: async () => {},
       close: async () => {},

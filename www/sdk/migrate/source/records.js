@@ -44,9 +44,12 @@ export class SourceRecords {
     return found.some(({ partition, offset }) => Number(offset) < (ends.get(partition) ?? 0))
   }
 
-  /** Reads the whole topic, unless it finds one. */
-  hasKeyless() {
-    return this.#some(({ messages }) => messages.some((/** @type {{ key: unknown }} */ { key }) => key === null))
+  /** Reads the rest of the topic, unless it finds one. @param {(partition: number) => number} firstOf the offset to begin at */
+  hasKeyless(firstOf) {
+    return this.#some(
+      ({ messages }) => messages.some((/** @type {{ key: unknown }} */ { key }) => key === null),
+      firstOf,
+    )
   }
 
   /** True if a record exceeds the limit even in a batch of its own. Reads the whole topic. @param {number} bytes */
@@ -60,12 +63,17 @@ export class SourceRecords {
     )
   }
 
-  /** @param {(batch: Batch) => boolean} isWanted */
-  async #some(isWanted) {
+  /** @param {(batch: Batch) => boolean} isWanted @param {(partition: number) => number} [firstOf] */
+  async #some(isWanted, firstOf = () => 0) {
     const { reader, topic, signal } = this.#parts
     for (const { partition, low, high } of this.#filled)
-      for (let offset = Number(low); offset < Number(high);) {
-        const batches = decodeBatches((await reader.fetch({ topic, partition, offset, signal })).bytes)
+      for (let offset = Math.max(Number(low), firstOf(partition)); offset < Number(high);) {
+        const { bytes } = await reader.fetch({ topic, partition, offset, signal }).catch((error) => {
+          // Retention may have moved the start of a running source's log.
+          if (error.type !== 'OFFSET_OUT_OF_RANGE') throw error
+          return reader.fetch({ topic, partition, signal })
+        })
+        const batches = decodeBatches(bytes)
         if (batches.some((batch) => !batch.control && isWanted(batch))) return true
         offset = Math.max(offset + 1, (batches.at(-1)?.lastOffset ?? Infinity) + 1)
       }

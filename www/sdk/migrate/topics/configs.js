@@ -1,18 +1,14 @@
 // Which configs a topic needs while its records are copied, and which ones would lose records.
-//
-// A topic whose configs are temporary says so by its `message.timestamp.before.max.ms`, which is then just below the
-// largest value. That mark is set and removed in the same request as the configs, so a run that resumes after a crash
-// knows which ones it must still set, and never mistakes an administrator's values for its own.
-import { DAY_MS } from '../../base/index.js'
+import { ESSENTIAL, retentionOf } from '../../remote/index.js'
 
 /** @typedef {import('../../remote/topic-policy.js').Configs} Configs */
 
 const FOREVER = '9223372036854775807'
 export const [TYPE, BEFORE, AFTER] = ['type', 'before.max.ms', 'after.max.ms'].map((end) => `message.timestamp.${end}`)
 /** With these a topic accepts every timestamp, and keeps it. */
-const ANY_TIMESTAMP = { [TYPE]: 'CreateTime', [BEFORE]: FOREVER, [AFTER]: FOREVER }
-/** With these a topic keeps every record until it is verified, and accepts records without a key. */
-const KEEP_ALL = { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' }
+export const ANY_TIMESTAMP = { [TYPE]: 'CreateTime', [BEFORE]: FOREVER, [AFTER]: FOREVER }
+/** With these a topic accepts records without a key, and keeps them until they are verified. */
+export const KEEP_ALL = { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' }
 /** The values that Apache Kafka has unless somebody changes them. @type {Configs} */
 export const KAFKA_DEFAULTS = {
   'cleanup.policy': 'delete',
@@ -40,17 +36,9 @@ export const TUNING = [
   'segment.ms',
   'unclean.leader.election.enable',
 ]
-/** The marks: the migration has created the topic, or has only changed the timestamp configs of an existing one. */
-export const [CREATED, CHANGED] = ['9223372036854775806', '9223372036854775805']
-/** @type {Record<string, Configs | undefined>} */
-const TEMPORARY = { [CREATED]: { ...KEEP_ALL, ...ANY_TIMESTAMP }, [CHANGED]: ANY_TIMESTAMP }
 
 /** @param {Configs} configs @param {'compact' | 'delete'} policy */
 export const cleansBy = (configs, policy) => configs['cleanup.policy']?.includes(policy) ?? false
-
-/** Infinity if the topic has no such limit. @param {Configs} configs @param {'retention.ms' | 'retention.bytes'} name */
-export const retentionOf = (configs, name) =>
-  cleansBy(configs, 'delete') && Number(configs[name]) >= 0 ? Number(configs[name]) : Infinity
 
 /**
  * tabmq's default segments are small, and a large topic with them would use up a Kafka broker's open files. A
@@ -103,20 +91,13 @@ export async function forTimestamps(configs, records) {
 }
 
 /**
- * The changes without which a topic might delete records before they are verified.
- * @param {Configs} configs @param {import('../source/records.js').SourceRecords} records
+ * Whether another value of a config than the source's needs consent. It doesn't if the target merely has its own default
+ * for tuning, or for something that nobody has set.
+ * @param {string} name @param {import('../../remote/mirrored-configs.js').Effective} source
+ * @param {string[]} own the configs that are set on the target's topic
  */
-export async function forKeeping(configs, records) {
-  const mayDelete =
-    cleansBy(configs, 'compact') ||
-    retentionOf(configs, 'retention.bytes') < Infinity ||
-    (await records.oldest()) < Date.now() + DAY_MS - retentionOf(configs, 'retention.ms')
-  return mayDelete ? KEEP_ALL : {}
-}
-
-/** The source's values of the configs that a marked topic has only for the copy. @param {Configs} actual @param {Configs} source */
-export function pendingConfigs(actual, source) {
-  const temporary = Object.entries(TEMPORARY[actual[BEFORE]] ?? {})
-  const names = temporary.flatMap(([name, value]) => (name === BEFORE || actual[name] === value ? [name] : []))
-  return picked(source, differing(actual, picked(source, names)))
+export function matters(name, { all, set }, own) {
+  // Retention does not apply to a topic that is only compacted.
+  const isIdle = TUNING.includes(name) || (name.startsWith('retention.') && !cleansBy(all, 'delete'))
+  return own.includes(name) || (!isIdle && (ESSENTIAL.includes(name) || set.includes(name)))
 }

@@ -1,28 +1,23 @@
 // Moves one topic: plans its creation or checks the existing one, copies and verifies its records, and then gives it the
 // source's configs.
 import { KafkaJSNonRetriableError, NewerStateError } from '../../base/index.js'
-import { ESSENTIAL, REFUSALS, effectiveConfigs, refusalOf } from '../../remote/index.js'
+import { effectiveConfigs, retentionOf } from '../../remote/index.js'
 import { noFindings } from '../findings.js'
 import { accessTo, permission } from '../permissions.js'
 import { SourceRecords } from '../source/records.js'
-import { alterTopic } from './target.js'
+import { ConfigChange } from './config-change.js'
 import {
-  AFTER,
-  BEFORE,
-  CHANGED,
-  CREATED,
   KAFKA_DEFAULTS,
+  KEEP_ALL,
   TUNING,
   TYPE,
   cleansBy,
   differing,
-  forKeeping,
   forTimestamps,
   listed,
   losing,
-  pendingConfigs,
+  matters,
   picked,
-  retentionOf,
   withoutDefaultSegments,
 } from './configs.js'
 
@@ -43,6 +38,7 @@ const MESSAGE_BYTES = 'max.message.bytes'
  * @property {boolean} allowLoss
  * @property {AbortSignal} signal
  * @property {import('../../kafka/common/logger.js').Logger} log
+ * @property {(warning: string) => void} needsAnotherRun
  */
 
 export class TopicMove {
@@ -54,8 +50,9 @@ export class TopicMove {
   /** @type {SourceRecords} */ #records
   /** @type {Awaited<ReturnType<RecordCopier['inspect']>> | undefined} */ #copy
   #canAlter = false
-  /** To set before the copy, and after it. @type {Record<'before' | 'after', Configs>} */
-  #changes = { before: {}, after: {} }
+  /** Once the target has the topic. @type {ConfigChange | undefined} */ #configs
+  /** The target's. @type {string | undefined} */ #topicId
+  /** @type {Promise<boolean> | undefined} */ #hasKeyless
   /** False if it would replace the timestamps of records that the source gets after `prepare`. */ mayCopy = true
   /** The topic to create. @type {import('../../remote/topic-policy.js').Spec | undefined} */ spec
 
@@ -101,16 +98,21 @@ export class TopicMove {
       this.#conflict(
         "it has records on the target. Without the missing permissions, it can't be told whether they are from this source",
       )
-    const actual = isVisible && access.allows('DescribeConfigs') && (await this.#checkConfigs(admins))
-    const final = actual ? { ...actual, ...this.#changes.after } : this.#sourceConfigs.all
+    if (isVisible && access.allows('DescribeConfigs')) await this.#checkConfigs(admins)
+    const deleted = await this.#deletions()
+    if (deleted)
+      this.#loss(
+        `the source has deleted records that the target still has, ${deleted}. Delete these or the whole topic there`,
+      )
+    const final = this.#configs?.final ?? this.#sourceConfigs.all
     if (this.left > 0 && (await this.#records.oldest()) < Date.now() - retentionOf(final, 'retention.ms'))
       found.warnings.push(
         `Topic '${topic}' has records that are older than its retention.ms, so the target will soon delete them. ` +
-          'To keep them, first create the topic there with a longer retention',
+          'To keep them, first create the topic there with a longer retention, and pass --allow-loss',
       )
-    const isIdle = this.left === 0 && Object.keys(this.#changes.after).length === 0
-    const hasBegun =
-      ['resumable', 'complete'].includes(this.#copy?.state ?? '') || (actual && actual[BEFORE] === CREATED)
+    const configs = this.#configs?.updated.length ?? 0
+    const isIdle = this.left + configs + found.conflicts.length === 0
+    const hasBegun = ['resumable', 'complete'].includes(this.#copy?.state ?? '') || configs > 0
     const replicas = this.spec?.replicationFactor ?? -1
     found.items.push({
       kind: 'topic',
@@ -120,6 +122,7 @@ export class TopicMove {
         partitions: this.#offsets.length,
         ...(replicas > 0 && replicas !== target.replicationFactor && { replicas }),
         records: this.left,
+        ...(configs > 0 && { configs }),
       },
     })
     return found
@@ -132,21 +135,21 @@ export class TopicMove {
     await this.#readSource(admins)
     await this.#checkPartitions(admins)
     await this.#inspect()
-    const actual = await this.#checkConfigs(admins, { readsAll: false })
+    const configs = await this.#checkConfigs(admins, { readsAll: false })
     const [reason] = [
       ...found.conflicts.map(({ text }) => text),
       ...found.missingPermissions.map(
-        () => 'it needs other timestamp configs, and the permission to AlterConfigs is missing',
+        () => 'it needs other configs during the copy, and the permission to AlterConfigs is missing',
       ),
     ]
     if (reason) throw new KafkaJSNonRetriableError(`Topic '${this.name}': ${reason}`)
     // Some services accept a config, and then apply another value.
-    const ignored = isCheckedAgain ? [] : differing(actual, this.spec?.configs ?? {})
+    const ignored = isCheckedAgain ? [] : differing(configs.actual, this.spec?.configs ?? {})
     if (ignored.length > 0)
       this.#shared.log.warn(
-        `Topic '${this.name}' did not get the requested values, and has ${listed(picked(actual, ignored))}`,
+        `Topic '${this.name}' did not get the requested values, and has ${listed(picked(configs.actual, ignored))}`,
       )
-    if (Object.keys(this.#changes.before).length > 0) await alterTopic(admins.target, this.name, this.#changes.before)
+    await configs.begin(admins.target)
   }
 
   /** True if the copy may end before one of these offsets. @param {number} partition @param {number[]} offsets */
@@ -155,32 +158,28 @@ export class TopicMove {
     return offsets.some((offset) => offset > end)
   }
 
-  /** Replaces the temporary configs, and warns if the source has more records by now. @param {Admins} admins */
+  /** Sets and verifies the final configs, and looks for changes in a running source. @param {Admins} admins */
   async finish(admins) {
-    const { source, log } = this.#shared
-    const { after } = this.#changes
-    const problem = Object.keys(after).length > 0 && (await this.#setFinalConfigs(admins.target, after))
-    if (problem) log.warn(`Topic '${this.name}' must still be given the source's ${listed(after)} (${problem})`)
+    const { source, allowLoss, needsAnotherRun } = this.#shared
+    const topic = this.name
+    await this.#configs?.finish(admins.target)
     if (!source.isLive) return
-    const ends = await admins.source.listOffsets({ topic: this.name })
+    const ends = await admins.source.listOffsets({ topic })
     if (ends.some(({ partition, offset }) => this.mayEndBefore(partition, [Number(offset)])))
-      log.warn(
-        `Topic '${this.name}' has grown during the migration. Stop its producers, and migrate again to copy the rest`,
+      needsAnotherRun(
+        `Topic '${topic}' has grown during the migration. Stop its producers, and migrate again to copy the rest`,
       )
+    else if (
+      ends.length !== this.#offsets.length ||
+      differing((await effectiveConfigs(admins.source, topic)).all, this.#sourceConfigs.all).length > 0 ||
+      (!allowLoss && (await this.#deletions()))
+    )
+      needsAnotherRun(`Topic '${topic}' has changed in the source during the migration`)
   }
 
-  /** Resolves with the reason if they can't be set. @param {Admins['target']} admin @param {Configs} configs */
-  async #setFinalConfigs(admin, configs) {
-    if (!this.#canAlter) return 'the permission to AlterConfigs is missing'
-    try {
-      await alterTopic(admin, this.name, configs)
-    } catch (error) {
-      if (![...REFUSALS, ...DENIED].includes(error.type)) throw error
-      return String(error.message)
-    }
-    const { all } = await effectiveConfigs(admin, this.name)
-    const wrong = differing(all, configs)
-    if (wrong.length > 0) return `it still has ${listed(picked(all, wrong))}`
+  async #deletions() {
+    const places = (await this.#copy?.deletions()) ?? []
+    return places.map(({ partition, offset }) => `below offset ${offset} of partition ${partition}`).join(', ')
   }
 
   /** @param {Admins} admins */
@@ -197,9 +196,14 @@ export class TopicMove {
       const [first, ...more] = this.#copy.conflicts
       if (first) this.#conflict(more.length > 0 ? `${first} ${more.length + 1} partitions have conflicts.` : first)
     } catch (error) {
-      if (!(error instanceof NewerStateError)) throw error
-      this.#conflict(error.message)
+      this.#refuseNewer(error)
     }
+  }
+
+  /** @param {unknown} error */
+  #refuseNewer(error) {
+    if (!(error instanceof NewerStateError)) throw error
+    this.#conflict(error.message)
   }
 
   /** Resolves with false if the target has the topic. @param {Admins} admins @param {boolean} isVisible */
@@ -207,7 +211,8 @@ export class TopicMove {
     const { target } = this.#shared
     const topic = this.name
     const { all, copied, set } = this.#sourceConfigs
-    const timestamps = await forTimestamps(all, this.#records)
+    // Some services can't change a cleanup policy, so a topic begins with its final configs.
+    const timestamps = this.#canAlter ? {} : await forTimestamps(all, this.#records)
     const { replicationFactor } = target
     // With 1, the target's default is at least as safe.
     const keepsMinIsr = Number(all[MIN_ISR]) > 1 && Number(all[MIN_ISR]) <= replicationFactor
@@ -229,7 +234,12 @@ export class TopicMove {
         this.#leaveOut(
           `the target uses its own defaults for ${usual.map(({ name }) => name).join(', ')} (${usual[0].reason})`,
         )
-      await this.#planConfigs(admin, accepted.spec, picked(accepted.spec.configs, Object.keys(timestamps)))
+      this.spec = accepted.spec
+      if (Object.keys(timestamps).length > 0)
+        this.#loss(
+          `the copy needs ${listed(timestamps)}, and ${listed(picked(all, Object.keys(timestamps)))} can't be set afterwards. Grant AlterConfigs`,
+        )
+      if (!this.#canAlter && (await this.#refusesKeys(accepted.spec.configs))) this.#lacksAlterConfigs()
     } catch (error) {
       if (error.retriable !== false) throw error
       // Using a topic needs no permission to create it.
@@ -243,98 +253,86 @@ export class TopicMove {
 
   /** @param {import('../../remote/topic-policy.js').Refusal} refusal @param {Configs} accepted */
   async #reportRefusal({ name, value, reason }, accepted) {
-    const { all } = this.#sourceConfigs
-    // Retention does not apply to a topic that is only compacted.
-    const isEssential = ESSENTIAL.includes(name) && (!name.startsWith('retention.') || cleansBy(all, 'delete'))
-    if (isEssential)
-      return this.#loss(
-        `the target refuses ${name}=${value} (${reason}), and its default may lose records. Create the topic there with the closest value`,
-      )
-    this.#leaveOut(
-      `the target refuses ${name}=${value} (${reason})${name in accepted ? `, and gets ${accepted[name]}` : ''}`,
-    )
+    const text = `the target refuses ${name}=${value} (${reason})${name in accepted ? `, and gets ${accepted[name]}` : ''}`
+    if (matters(name, this.#sourceConfigs, Object.keys(accepted)))
+      this.#loss(`${text}. Give the source a value that the target accepts`)
+    else this.#leaveOut(text)
     if (name === MESSAGE_BYTES && name in accepted) await this.#checkSizes(accepted)
-  }
-
-  /**
-   * Chooses the configs for the time of the copy.
-   * @param {Admins['target']} admin @param {import('../../remote/topic-policy.js').Spec} spec
-   * @param {Configs} timestamps the values in it that are not the source's
-   */
-  async #planConfigs(admin, spec, timestamps) {
-    const { all } = this.#sourceConfigs
-    const after = picked(all, Object.keys(timestamps))
-    const keeping = this.left > 0 ? await forKeeping(all, this.#records) : {}
-    this.spec = spec
-    this.#changes.after = after
-    if (!this.#canAlter && Object.keys(after).length > 0)
-      this.#leaveOut(
-        `the copy needs ${listed(timestamps)}. Set ${listed(after)} afterwards, or grant AlterConfigs first`,
-      )
-    for (const more of this.#canAlter ? [keeping, {}] : []) {
-      if (Object.keys({ ...timestamps, ...more }).length === 0) break
-      const marked = { ...spec, configs: { ...spec.configs, ...more, [BEFORE]: CREATED } }
-      if (await refusalOf(admin, marked)) continue
-      this.spec = marked
-      break
-    }
-    await this.#checkKeys(this.spec.configs)
   }
 
   /** @param {Admins} admins */
   async #checkPartitions({ target: admin }) {
     const topic = this.name
-    const [{ partitions }] = (await admin.describeTopics({ topics: [topic] })).topics
+    const [{ partitions, topicId }] = (await admin.describeTopics({ topics: [topic] })).topics
+    this.#topicId = topicId
     const counts = `${partitions.length} partitions on the target, and ${this.#offsets.length} in the source`
     if (partitions.length < this.#offsets.length) this.#conflict(`it has ${counts}. Add partitions, or delete it there`)
-    if (partitions.length > this.#offsets.length)
+    if (partitions.length <= this.#offsets.length) return
+    const offsets = await admin.fetchTopicOffsets(topic)
+    if (offsets.some(({ partition, low, high }) => partition >= this.#offsets.length && low !== high))
+      this.#conflict(`it has ${counts}, and the additional ones have records. To copy it anew, delete it there`)
+    else
       this.#found.warnings.push(
         `Topic '${topic}' has ${counts}, so new records of a key may go to another partition than its old ones`,
       )
   }
 
-  /** Resolves with the configs of a topic that exists. @param {Admins} admins @param {{ readsAll?: boolean }} [options] */
+  /** Plans the configs of a topic that exists. @param {Admins} admins @param {{ readsAll?: boolean }} [options] */
   async #checkConfigs({ target: admin }, { readsAll = true } = {}) {
-    const topic = this.name
-    const { all, copied } = this.#sourceConfigs
-    const { all: actual } = await effectiveConfigs(admin, topic)
-    const changes = (this.#changes = { before: {}, after: { ...this.#changes.after, ...pendingConfigs(actual, all) } })
-    const final = { ...actual, ...changes.after }
-    const different = differing(final, copied)
-    if (different.length > 0)
-      this.#leaveOut(
-        `the target keeps ${listed(picked(final, different))} instead of ${listed(picked(all, different))}`,
-      )
-    this.mayCopy = this.left > 0 || actual[TYPE] !== 'LogAppendTime'
-    if (this.left === 0) return actual
+    const { all } = this.#sourceConfigs
+    const configs = (this.#configs = new ConfigChange({ topic: this.name, topicId: this.#topicId }))
+    const access = { canReadProgress: this.#shared.canReadProgress, canAlter: this.#canAlter }
+    await configs.plan(admin, this.#sourceConfigs, access).catch((error) => this.#refuseNewer(error))
+    const { final, kept } = configs
+    this.#reportKept(configs)
+    this.mayCopy = this.left > 0 || final[TYPE] !== 'LogAppendTime'
+    if (this.left === 0) return configs
 
+    const timestamps = await forTimestamps(final, this.#records)
+    const keys = (await this.#refusesKeys(final)) ? picked(KEEP_ALL, differing(final, KEEP_ALL)) : {}
+    configs.temporary = { ...timestamps, ...keys }
+    // After the copy they get the source's values, which must therefore be the topic's own.
+    if (kept.some((name) => name in timestamps))
+      this.#conflict(
+        `with ${listed(picked(final, Object.keys(timestamps)))}, the target would not keep the records' timestamps. Set ${listed(timestamps)} there`,
+      )
+    else if (kept.some((name) => name in keys))
+      this.#conflict(
+        `it has records without a key, which a compacted topic refuses. Set ${listed(picked(all, Object.keys(keys)))} on the target`,
+      )
+    else if (!this.#canAlter && Object.keys(configs.temporary).length > 0) this.#lacksAlterConfigs()
+    if (readsAll && !this.#copy?.copied) await this.#checkSizes(final)
+    return configs
+  }
+
+  /** @param {ConfigChange} configs */
+  #reportKept({ final, kept, own }) {
+    const { all } = this.#sourceConfigs
+    // Some services report their defaults as a new topic's own configs.
+    const chosen = own.filter((name) => !this.spec || name in this.spec.configs)
     const lossy = losing(final, all)
+    const others = kept.filter((name) => !lossy.includes(name))
+    const serious = others.filter((name) => matters(name, this.#sourceConfigs, chosen))
+    const harmless = others.filter((name) => !serious.includes(name))
+    const textOf = (/** @type {string[]} */ names) =>
+      `the target keeps ${listed(picked(final, names))} instead of ${listed(picked(all, names))}`
     if (lossy.length > 0)
       this.#loss(
         `with ${listed(picked(final, lossy))}, the target would delete records that the source keeps with ${listed(picked(all, lossy))}. Change it there`,
       )
-    const timestamps = await forTimestamps(actual, this.#records)
-    const names = Object.keys(timestamps)
-    // After the copy it gets the source's values, which must therefore be its own.
-    if (names.length > 0 && differing(final, picked(all, [TYPE, BEFORE, AFTER])).length > 0)
-      this.#conflict(
-        `with ${listed(picked(actual, names))}, the target would not keep the records' timestamps. Set ${listed(timestamps)} there`,
-      )
-    else if (names.length > 0) {
-      changes.before = { ...timestamps, [BEFORE]: actual[BEFORE] === CREATED ? CREATED : CHANGED }
-      Object.assign(changes.after, picked(all, Object.keys(changes.before)))
-      if (!this.#canAlter) this.#found.missingPermissions.push(permission('kafka', 'AlterConfigs', 'topic', topic))
-    }
-    if (readsAll && !this.#copy?.copied) await Promise.all([this.#checkKeys(actual), this.#checkSizes(actual)])
-    return actual
+    if (serious.length > 0)
+      this.#loss(`${textOf(serious)}. Change that, or delete the topic on the target to copy it anew`)
+    if (harmless.length > 0) this.#leaveOut(textOf(harmless))
   }
 
   /** The source may have got records without a key before it became compacted. @param {Configs} configs */
-  async #checkKeys(configs) {
-    if (cleansBy(configs, 'compact') && (await this.#records.hasKeyless()))
-      this.#conflict(
-        'it has records without a key, which a compacted topic refuses. Give it cleanup.policy=delete and retention.ms=-1 on the target until it is copied',
-      )
+  async #refusesKeys(configs) {
+    const firstOf = (/** @type {number} */ partition) => this.#copy?.endOf(partition) ?? 0
+    return cleansBy(configs, 'compact') && (this.#hasKeyless ??= this.#records.hasKeyless(firstOf))
+  }
+
+  #lacksAlterConfigs() {
+    this.#found.missingPermissions.push(permission('kafka', 'AlterConfigs', 'topic', this.name))
   }
 
   /** @param {Configs} configs */

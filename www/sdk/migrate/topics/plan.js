@@ -6,6 +6,7 @@ import { RecordCopier } from '../../remote/index.js'
 import { mapWithAdmins, withAdmin } from '../admins.js'
 import { joined, noFindings } from '../findings.js'
 import { missingOn } from '../permissions.js'
+import { CONFIGS_GROUP } from './replaceable.js'
 import { watchTopics } from './source.js'
 import { TargetTopics } from './target.js'
 import { TopicMove } from './move.js'
@@ -39,10 +40,11 @@ export async function selectTopics(source, wanted, signal) {
 
 /**
  * @param {Omit<import('../step.js').Context<import('../step.js').Kafka>, 'topics'>} context @param {string[]} names
+ * @param {boolean} hasJournal
  * @returns {Promise<import('../step.js').Step & { topics: import('../step.js').MovedTopics }>}
  */
-export async function planTopics(context, names) {
-  const { source, target: kafka, options, signal, log } = context
+export async function planTopics(context, names, hasJournal) {
+  const { source, target: kafka, options, signal, log, needsAnotherRun } = context
   const target = await TargetTopics.open(kafka, options.replicationFactor, signal)
   const watched = await watchTopics(source, names, signal)
   const copier = new RecordCopier({ source: source.kafka, target: kafka, sourceId: source.id, signal, log })
@@ -52,13 +54,32 @@ export async function planTopics(context, names) {
     await copier.close()
   }
   try {
-    const progress = { groups: { [copier.id]: ['Read'] }, transactionalIds: [copier.id] }
+    const progress = { groups: { [copier.id]: ['Read'], [CONFIGS_GROUP]: ['Read'] }, transactionalIds: [copier.id] }
     const missingPermissions = names.length > 0 ? await missingOn(kafka, 'kafka', progress, signal) : []
     const canReadProgress = missingPermissions.every(({ resourceType }) => resourceType !== 'Group')
-    const shared = { source, target, copier, reader, canReadProgress, allowLoss: options.allowLoss, signal, log }
+    const shared = {
+      source,
+      target,
+      copier,
+      reader,
+      canReadProgress,
+      allowLoss: options.allowLoss,
+      signal,
+      log,
+      needsAnotherRun,
+    }
     const moves = new Map(names.map((name) => [name, new TopicMove(shared, name)]))
     const all = [...moves.values()]
     const found = await mapWithAdmins(context, all, (move, admins) => move.plan(admins))
+    const isSelected = (/** @type {string} */ name) =>
+      name === JOURNAL_TOPIC ? options.queues && !options.rabbitmq : options.topics === undefined
+    const isUnplanned = (/** @type {string} */ name) =>
+      isSelected(name) && !(name === JOURNAL_TOPIC ? hasJournal : moves.has(name))
+    const conflicts = (await copiedTopics(context, copier.id)).filter(isUnplanned).map((name) => ({
+      kind: 'topic',
+      name,
+      text: 'an earlier run has copied it, and the source has deleted it since. Delete it on the target, or select the others with --topic',
+    }))
     /** @type {Promise<unknown>} */ let catchingUp = Promise.resolve()
     const counts = { records: 0 }
 
@@ -69,7 +90,7 @@ export async function planTopics(context, names) {
       await move.copy.verify()
     }
     return {
-      ...joined([...found, { ...noFindings(), missingPermissions }]),
+      ...joined([...found, { ...noFindings(), conflicts, missingPermissions }]),
       topics: {
         names: new Set(names),
         progressId: copier.id,
@@ -107,18 +128,41 @@ export async function planTopics(context, names) {
           ({ copy }) => copy.copied,
           async ({ name, copy }, tell) => {
             const { gone } = await copy.verify({ onProgress: ({ records }) => tell(records) })
+            source.holes.push(...copy.holes)
             if (gone > 0)
               log.warn(`The target's retention or compaction has already removed ${gone} records of topic '${name}'`)
           },
         ),
       ),
-      finish: async () => void (await mapWithAdmins(context, all, (move, admins) => move.finish(admins))),
+      async finish() {
+        await mapWithAdmins(context, all, (move, admins) => move.finish(admins))
+        if (!source.isLive) return
+        const now = await selectTopics(source, undefined, signal)
+        const added = [...now.names, ...(now.hasJournal ? [JOURNAL_TOPIC] : [])].find(isUnplanned)
+        if (added) needsAnotherRun(`Topic '${added}' has been created in the source during the migration`)
+      },
       close,
     }
   } catch (error) {
     await close()
     throw error
   }
+}
+
+/**
+ * The target's topics that earlier runs have copied from this source.
+ * @param {{ target: import('../step.js').Kafka, signal: AbortSignal }} context @param {string} groupId of the progress
+ */
+function copiedTopics({ target, signal }, groupId) {
+  return withAdmin(target, signal, async (admin) => {
+    // The plan lists this permission if it is needed.
+    const commits = await admin
+      .fetchOffsets({ groupId })
+      .catch((error) => (error.type === 'GROUP_AUTHORIZATION_FAILED' ? [] : Promise.reject(error)))
+    if (commits.length === 0) return []
+    const existing = new Set((await admin.describeTopics()).topics.map(({ name }) => name))
+    return commits.flatMap(({ topic }) => (existing.has(topic) ? topic : [])).sort()
+  })
 }
 
 /**

@@ -88,11 +88,20 @@ export class TargetTopics {
  * @param {Admin} admin @param {string} topic @param {import('./configs.js').Configs} configs
  */
 export async function alterTopic(admin, topic, configs) {
-  const resources = [{ type: ConfigResourceTypes.TOPIC, name: topic, configEntries: entriesOf(configs) }]
-  await admin.alterConfigs({ resources })
+  await admin.alterConfigs({ resources: resourcesOf(topic, configs) })
   await askAllUntil(
     admin,
     async (broker) => differing((await effectiveConfigs(broker, topic)).all, configs).length === 0,
     (answers) => answers.every(Boolean),
   )
 }
+
+/** Only validates. @param {Admin} admin @param {string} topic @param {import('./configs.js').Configs} configs */
+export const mayAlterTopic = (admin, topic, configs) =>
+  admin.alterConfigs({ resources: resourcesOf(topic, configs), validateOnly: true }).then(
+    () => true,
+    (error) => (error.type && !error.retriable ? false : Promise.reject(error)),
+  )
+
+/** @param {string} name @param {import('./configs.js').Configs} configs */
+const resourcesOf = (name, configs) => [{ type: ConfigResourceTypes.TOPIC, name, configEntries: entriesOf(configs) }]

@@ -23,7 +23,7 @@ What moves:
                        leaves these out
     --replication-factor N
                        of new topics (default: 3, or the number of the target's brokers if that is less)
-    --allow-loss       goes on although the target can't take or keep some messages; the plan lists them
+    --allow-loss       goes on although some messages, offsets or configs can't move; the plan lists them
 
 Connections:
     --user NAME[:PASSWORD]
@@ -31,12 +31,14 @@ Connections:
     --mechanism NAME   of that login: plain, scram-sha-256 (default) or scram-sha-512
     --tls              connects to Kafka with TLS
     --ca FILE          trusts this PEM certificate, for Kafka and for amqps://. Implies --tls
+    --no-tls           connects to Kafka without TLS, if --ca is only for RabbitMQ
     --source-user, --source-mechanism, --source-tls, --source-ca
                        the same for a running source, with the password in TABMQ_SOURCE_PASSWORD
     --management-url URL
                        RabbitMQ's management API, or none (default: its usual port, if AMQP has the usual one)
     --source-management-url URL
-                       that of a running source. With it, transient messages and non-durable queues move, too
+                       that of a running source. With it, transient messages and non-durable queues move to
+                       RabbitMQ, and are counted for Kafka. Without it, moving its queues needs --allow-loss
 
     --json             prints only the report, as JSON
     --help             prints this
@@ -58,6 +60,7 @@ const OPTIONS = /** @type {const} */ ({
   user: { type: 'string' },
   mechanism: { type: 'string' },
   tls: { type: 'boolean' },
+  'no-tls': { type: 'boolean' },
   ca: { type: 'string' },
   'source-user': { type: 'string' },
   'source-mechanism': { type: 'string' },
@@ -103,7 +106,11 @@ export function flagsOf(args) {
     wrong('--to: must be the address of a broker, such as localhost:9092, or an amqp:// URL')
   if (urls.length > 1) wrong('--to: only one RabbitMQ can be a target')
   const rabbitmq = urls.length > 0 ? rabbitmqUrlOf(urls[0]) : undefined
-  const trustsForAmqp = rabbitmq?.startsWith('amqps:') || values['management-url']?.startsWith('https:')
+  const trustsForAmqp =
+    rabbitmq?.startsWith('amqps:') ||
+    [values['management-url'], values['source-management-url']].some((url) => url?.startsWith('https:'))
+  if (values['no-tls'] && !brokers) wrong('--no-tls: is for a Kafka target')
+  if (values['no-tls'] && values.ca && !trustsForAmqp) wrong('--ca: contradicts --no-tls')
   for (const name of LOGIN_FLAGS)
     if (!brokers && name in values && !(name === 'ca' && trustsForAmqp))
       wrong(`--${name}: is for a Kafka target. For RabbitMQ, the URL has the user, and amqps:// selects TLS`)
@@ -112,13 +119,14 @@ export function flagsOf(args) {
     ['topic', 'no-topics'],
     ['group', 'no-groups'],
     ['queues', 'no-queues'],
+    ['tls', 'no-tls'],
   ])
     if (one in values && none in values) wrong(`--${one}: contradicts --${none}`)
   const factor = values['replication-factor']
   return {
     path: source,
     source: sourceBrokers && connectionOf(sourceBrokers, values, 'source-'),
-    kafka: brokers && connectionOf(brokers, values, ''),
+    kafka: brokers && { ...connectionOf(brokers, values, ''), ...(values['no-tls'] && { ssl: false }) },
     rabbitmq,
     isJson: values.json ?? false,
     caFile: values.ca,

@@ -93,7 +93,10 @@ class Command {
       if (error.mechanisms)
         throw new Error(`${argument}: the cluster wants a login (${error.mechanisms.join(', ')}). Add --${prefix}user`)
       const isLogin = error.name === 'KafkaJSSASLAuthenticationError'
-      throw new Error(`${isLogin ? `--${prefix}user` : argument}: ${connectionFailure(error, prefix)}`)
+      // Falling back to plaintext unasked would let anyone on the way turn TLS off.
+      const isCaShared = !isLogin && !prefix && connection.ssl && this.#flags.options.ca
+      const advice = isCaShared ? ' (if --ca is only for RabbitMQ, add --no-tls)' : ''
+      throw new Error(`${isLogin ? `--${prefix}user` : argument}: ${connectionFailure(error, prefix)}${advice}`)
     })
     this.#connections.push(kafka)
     return kafka

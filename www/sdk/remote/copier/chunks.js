@@ -1,6 +1,7 @@
 // Reads committed records as batches for the target, and appends them. src/files/copy/packing.rs builds the batches.
 import { CompressionTypes, INT_MAX } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
+import { decodeBatches } from '../../kafka/index.js'
 
 /** A read or a write fails after this time without progress, in ms. */
 export const PATIENCE_MS = 120_000
@@ -67,4 +68,17 @@ export async function countRecords(client, place, from, end) {
     source = next
   }
   return count
+}
+
+/**
+ * The committed records in a range, a batch at a time, and without their offsets.
+ * @param {Client} client @param {Place} place @param {number} from @param {number} end
+ * @returns {AsyncGenerator<Omit<import('../../index.js').KafkaMessage, 'offset'>[]>}
+ */
+export async function* recordsOf(client, place, from, end) {
+  for (let source = from; source < end;) {
+    const { bytes, next } = await readChunk(client, place, { source, target: 0 }, end, UNLIMITED)
+    for (const { messages } of decodeBatches(bytes)) yield messages
+    source = next
+  }
 }

@@ -48,9 +48,12 @@ export class Clients {
     return copier
   }
 
-  /** Opens an ordinary idempotent producer on the target. The caller must close it. */
-  openProducer() {
-    return Kafka.openCopier(this.#parts.target, PATIENCE_MS)
+  /** Opens a producer on the target. Once it has written to a partition, the producers of earlier runs can't. */
+  async openFencingProducer() {
+    this.signal.throwIfAborted()
+    const producer = this.#open(this.#parts.target, this.id)
+    await asking(() => producer.initOwnEpoch())
+    return producer
   }
 
   /** Prepares `target.batches` for appends, and resolves with its producer id. A dry run never calls this. */

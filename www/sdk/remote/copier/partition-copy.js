@@ -6,19 +6,24 @@
 import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 import { decodeBatches } from '../../kafka/index.js'
-import { appendChunk, countRecords, hasRecords, readChunk } from './chunks.js'
+import { appendChunk, countRecords, hasRecords, readChunk, recordsOf } from './chunks.js'
+import { differingKey, expiryOf } from './removals.js'
+import { compacts, expiredBefore, rulesOf } from './topics.js'
 
 /** A leader forgets producers. So after this time without a write, its end offset is checked before the next one, in ms. */
 const IDLE_MS = 1000
 const READ_TIMEOUT_MS = 30_000
+const START_OVER = 'To copy the topic anew, delete it on the target.'
 
 /**
  * @typedef {import('./chunks.js').Position} Position
  * @typedef {import('./chunks.js').Chunk} Chunk
  * @typedef {import('./checkpoints.js').Checkpoint} Checkpoint
  * @typedef {import('./topics.js').Rules} Rules
+ * @typedef {Record<'source' | 'target', import('./topics.js').Configs>} BothConfigs
  * @typedef {{ low: number, stable: number, high: number }} Offsets
- * @typedef {{ records: number, gone: number, matched: Position, translated: number[], difference?: Partial<Position> }} Outcome
+ * @typedef {{ records: number, gone: number, matched: Position, translated: number[], difference?: Partial<Position>,
+ *   lost?: number }} Outcome
  * @typedef {Object} Writing
  * @property {number} end the source offset to reach
  * @property {import('./chunks.js').Packing} packing
@@ -35,7 +40,8 @@ export class PartitionCopy {
   /** The source's offsets that are left to copy. */ left = 0
   /** True if the target has records after the copied ones. */ hasForeignRecords = false
   /** Why nothing may be written. @type {string | undefined} */ conflict
-  /** True if this run has written to it. */ isWritten = false
+  /** An offset that damage has destroyed in the source. `verify` finds it. @type {number | undefined} */ lost
+  /** The source's last stable offset when the position was found. */ #stable = 0
 
   /** @param {import('./clients.js').Clients} clients @param {import('./chunks.js').Place} place */
   constructor(clients, place) {
@@ -63,6 +69,7 @@ export class PartitionCopy {
    */
   async locate(stored, target, source, rules) {
     const known = target.high > 0 || stored?.position.target ? stored : undefined
+    this.#stable = source.stable
     this.start = known?.start ?? source.low
     this.position = known ? await this.#lastWritten(known, target.high) : { source: source.low, target: 0 }
     // The checkpoint has expired, or a slower run has overwritten it.
@@ -76,7 +83,7 @@ export class PartitionCopy {
     const hasMore = mayHaveMore || (await hasRecords(this.#clients.source.batches, this.#place, next, source.stable))
     this.left = hasMore ? Math.max(0, source.high - next) : 0
     const conflict = await this.#findConflict(target, source, rules)
-    this.conflict = conflict && `${conflict} To copy the topic anew, delete it on the target.`
+    this.conflict = conflict && `${conflict} ${START_OVER}`
   }
 
   /** @param {Offsets} target @param {Offsets} source @param {Rules} rules */
@@ -84,15 +91,16 @@ export class PartitionCopy {
     const { position, name } = this
     if (target.high < position.target) return `The target has fewer records in ${name} than were copied.`
     if (source.high < position.source) return `The source has fewer records in ${name} than were copied.`
+    if (source.low < this.start) return `The source has older records in ${name} than were copied.`
     if (position.target > 0) {
       // Two copies of a data folder have the same ids, and may have got different records since.
       const last = { source: position.source - 1, target: position.target - 1 }
       if ((await this.#compare(last, position, { ...rules, removableBefore: Infinity })).difference)
         return `Offset ${last.source} in ${name} of the source does not have the record that was copied from there.`
     }
-    if (!this.hasForeignRecords || this.left === 0) return undefined
+    if (!this.hasForeignRecords) return undefined
     return position.target > 0
-      ? `The target has other records in ${name} from offset ${position.target} on, so the source's remaining records can't follow the copied ones.`
+      ? `The target has other records in ${name} from offset ${position.target} on. If applications already use it there, select the other topics with --topic.`
       : `The target already has records in ${name}, and they are not known to be from this source.`
   }
 
@@ -138,7 +146,6 @@ export class PartitionCopy {
       if (appended.status === 'rejected') throw appended.reason
       if (!appended.value) return false
       this.position = after
-      this.isWritten = true
       this.left = Math.max(0, writing.end - chunk.next)
       writing.onWritten(chunk)
       if (prepared.status === 'rejected') throw prepared.reason
@@ -172,7 +179,7 @@ export class PartitionCopy {
   /** Translates the other offsets. @param {number[]} offsets ascending @param {Rules} rules */
   async translate(offsets, rules) {
     // Compaction may have removed records since they were copied, so they are found by their content.
-    if (rules.sourceCompacts)
+    if (rules.sourceCompacts || this.lost !== undefined)
       return (await this.#compareAll({ ...rules, removableBefore: Infinity, translate: offsets })).translated
     // Retention removes only the start of a log, so counting from the end is exact.
     const translated = []
@@ -185,9 +192,54 @@ export class PartitionCopy {
     return translated.reverse()
   }
 
-  /** Compares all copied records. @param {Rules} rules @param {(records: number) => void} onProgress */
-  verify(rules, onProgress) {
-    return this.#compareAll(rules, onProgress)
+  /** Compares all copied records. @param {BothConfigs} configs @param {(records: number) => void} onProgress */
+  async verify(configs, onProgress) {
+    const rules = rulesOf(configs.source, configs.target)
+    const outcome = await this.#compareAll(rules, onProgress)
+    // A hole may also follow the last record.
+    await this.#compare(
+      this.position,
+      { ...this.position, source: Math.max(this.#stable, this.position.source) },
+      rules,
+    )
+    // These rules let compaction and `retention.bytes` explain any missing record, so what is left needs a closer look.
+    if (outcome.records === this.position.target || rules.removableBefore < Infinity) return outcome
+    if (rules.sourceCompacts) {
+      const [source, target] = [await this.#log('source', configs), await this.#log('target', configs)]
+      const what = await differingKey(
+        this.#place,
+        { ...source, ...(this.lost !== undefined && { expiry: Infinity }) },
+        target,
+      )
+      if (what) throw this.differs(what)
+    } else if (outcome.gone > 0 && !compacts(configs.target))
+      await this.#compareAll({ ...rules, removableBefore: (await this.#log('target', configs)).expiry })
+    return outcome
+  }
+
+  /**
+   * Resolves with a target offset if the source has deleted the records below it before their time, and the target has not.
+   * @param {number} low the source's log start offset @param {BothConfigs} configs
+   */
+  async deletedBelow(low, configs) {
+    const rules = rulesOf(configs.source, configs.target)
+    if (low <= this.start || this.position.target === 0 || rules.sourceCompacts) return undefined
+    const { expiry } = await this.#log('source', configs)
+    const end = this.translateAtOnce(low) ?? (await this.translate([low], rules))[0]
+    for await (const records of recordsOf(this.#clients.target.batches, this.#place, 0, end))
+      if (records.some(({ timestamp }) => Number(timestamp) >= expiry)) return end
+  }
+
+  /** @param {'source' | 'target'} side @param {BothConfigs} configs @returns {Promise<import('./removals.js').Log>} */
+  async #log(side, configs) {
+    const client = this.#clients[side].batches
+    const expiry = Math.max(await expiryOf(client, this.#place, configs[side]), expiredBefore(configs.source))
+    return { client, end: this.position[side], expiry }
+  }
+
+  /** @param {string} what */
+  differs(what) {
+    return new KafkaJSNonRetriableError(`The copy of ${this.name} differs: ${what}. ${START_OVER}`)
   }
 
   /** @param {Rules & { translate?: number[] }} options @param {(records: number) => void} [onProgress] */
@@ -201,16 +253,20 @@ export class PartitionCopy {
         : source === undefined
           ? `the record at offset ${target} of the target is not in the source`
           : `the record at offset ${target} of the target is not the one at offset ${source} of the source`
-    throw new KafkaJSNonRetriableError(`The copy of ${this.name} differs: ${what}`)
+    throw this.differs(what)
   }
 
   /**
    * @param {Position} start @param {Position} end @param {Rules & { findsEnd?: boolean, translate?: number[] }} options
    * @param {(records: number) => void} [onProgress] @returns {Promise<Outcome>}
    */
-  #compare(start, end, options, onProgress = () => {}) {
+  async #compare(start, end, options, onProgress = () => {}) {
     const { source, target } = this.#clients
     const given = { ...this.#place, start, end, findsEnd: false, ...options }
-    return asking(() => source.batches.compare(target.batches, given, onProgress))
+    /** @type {Outcome} */ const outcome = await asking(() => source.batches.compare(target.batches, given, onProgress))
+    this.lost ??= outcome.lost
+    // The target may have got the records before the source lost them.
+    const mayBeHole = outcome.difference && outcome.lost !== undefined && !options.sourceCompacts
+    return mayBeHole ? this.#compare(start, end, { ...options, sourceCompacts: true }) : outcome
   }
 }

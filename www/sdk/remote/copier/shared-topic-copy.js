@@ -1,7 +1,8 @@
 // Copies partition 0 of a keyed log, such as the journal, to a topic that gets other records, too.
 //
 // The checkpoint follows each chunk. After an interruption the last chunk may be written again, which leaves each key
-// with the same value.
+// with the same value. Each run writes in a new epoch of one producer, so the leader refuses what a suspended run sends
+// after its successor has begun.
 import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { appendChunk, readChunk } from './chunks.js'
 import { configsOf, offsetsOf, packingOf } from './topics.js'
@@ -11,6 +12,7 @@ export class SharedTopicCopy {
   #topic
   #sourceTopicId
   /** @type {import('./checkpoints.js').Checkpoint | undefined} */ #checkpoint
+  /** @type {Promise<import('./chunks.js').Client> | undefined} */ #producer
 
   /** @param {import('./clients.js').Clients} clients @param {string} topic @param {string} sourceTopicId */
   constructor(clients, topic, sourceTopicId) {
@@ -29,6 +31,16 @@ export class SharedTopicCopy {
   /** The source offset after the last copied record. Undefined if the copy has not begun. */
   get next() {
     return this.#checkpoint?.position.source
+  }
+
+  /** Gets this run's epoch. Call it before the read on which the first write depends. */
+  open() {
+    return this.#clients.call(() => (this.#producer ??= this.#clients.openFencingProducer()))
+  }
+
+  /** Appends a batch that is not from the source. @param {Uint8Array} batch */
+  append(batch) {
+    return this.#clients.call(async () => (await this.open()).append(this.#topic, 0, batch, new Float64Array()))
   }
 
   async #load() {
@@ -50,26 +62,22 @@ export class SharedTopicCopy {
       const packing = packingOf(await configsOf(target.admin, topic))
       const end = Math.min(until, (await offsetsOf(source.batches, topic, [0], 'lastStable'))[0])
       const done = { records: 0, bytes: 0, next: this.next ?? 0 }
-      const producer = this.#clients.openProducer()
-      try {
-        while (done.next < end) {
-          const start = { source: done.next, target: this.#checkpoint?.position.target ?? 0 }
-          const chunk = await readChunk(source.batches, place, start, end, packing)
-          const position = chunk.ends.at(-1)
-          if (position) {
-            await appendChunk(producer.copier, place, chunk)
-            this.#checkpoint = { start: 0, position, pending: [] }
-            await checkpoints.write([[0, this.#checkpoint]])
-          }
-          done.records += chunk.records
-          done.bytes += chunk.bytes.length
-          done.next = chunk.next
-          await onProgress?.({ records: done.records, bytes: done.bytes, left: Math.max(0, end - done.next) })
+      const producer = await this.open()
+      while (done.next < end) {
+        const start = { source: done.next, target: this.#checkpoint?.position.target ?? 0 }
+        const chunk = await readChunk(source.batches, place, start, end, packing)
+        const position = chunk.ends.at(-1)
+        if (position) {
+          await appendChunk(producer, place, chunk)
+          this.#checkpoint = { start: 0, position, pending: [] }
+          await checkpoints.write([[0, this.#checkpoint]])
         }
-        return done
-      } finally {
-        await producer.close()
+        done.records += chunk.records
+        done.bytes += chunk.bytes.length
+        done.next = chunk.next
+        await onProgress?.({ records: done.records, bytes: done.bytes, left: Math.max(0, end - done.next) })
       }
+      return done
     })
   }
 }

@@ -65,8 +65,11 @@ export class TopicCopy {
     return this.#partitions.reduce((sum, { position }) => sum + position.target, 0)
   }
 
-  get hasForeignRecords() {
-    return this.#partitions.some(({ hasForeignRecords }) => hasForeignRecords)
+  /** Where damage has destroyed records of the source. Complete only after `verify`. */
+  get holes() {
+    return this.#partitions.flatMap(({ partition, lost }) =>
+      lost === undefined ? [] : { topic: this.#topic, partition, from: lost },
+    )
   }
 
   /** The source offset after a partition's last copied record. @param {number} partition */
@@ -266,7 +269,7 @@ export class TopicCopy {
           counted = records
           onProgress?.({ records: done.records })
         }
-        const { records, gone } = await copy.verify(this.#rules, count)
+        const { records, gone } = await copy.verify(this.#configs, count)
         count(records)
         done.gone += gone
       })
@@ -274,17 +277,24 @@ export class TopicCopy {
     })
   }
 
-  /** Applications may use a partition that an earlier run has finished. @param {PartitionCopy} copy @param {number} end */
+  /** The places on the target below which the source has deleted the records, although they had not expired. */
+  deletions() {
+    return this.#clients.call(async () => {
+      const copies = this.#partitions.filter(({ position, conflict }) => position.target > 0 && !conflict)
+      const partitions = copies.map(({ partition }) => partition)
+      const lows = await offsetsOf(this.#clients.source.batches, this.#topic, partitions, 'logStart')
+      const offsets = await this.#forEach(copies, (copy) => copy.deletedBelow(lows[copy.partition], this.#configs))
+      return offsets.flatMap((offset, at) => (offset === undefined ? [] : { partition: partitions[at], offset }))
+    })
+  }
+
+  /** @param {PartitionCopy} copy @param {number} end */
   async #verifyEnd(copy, end) {
-    const differs = `The copy of ${copy.name} differs`
-    if (end < copy.position.target)
-      throw new KafkaJSNonRetriableError(`${differs}: the target lacks its records from offset ${end} on`)
-    if (end === copy.position.target || !copy.isWritten) return
+    if (end < copy.position.target) throw copy.differs(`the target lacks its records from offset ${end} on`)
+    if (end === copy.position.target) return
     // Another run may have copied more.
     await this.#locateAgain(copy)
     if (copy.hasForeignRecords)
-      throw new KafkaJSNonRetriableError(
-        `${differs}: the record at offset ${copy.position.target} of the target is not in the source`,
-      )
+      throw copy.differs(`the record at offset ${copy.position.target} of the target is not in the source`)
   }
 }

@@ -80,14 +80,18 @@ export function rulesOf(source, target) {
 }
 
 /** @param {Configs} configs */
-const compacts = (configs) => Boolean(configs['cleanup.policy']?.includes('compact'))
+export const compacts = (configs) => Boolean(configs['cleanup.policy']?.includes('compact'))
 
 /** @param {Configs} configs */
-function removableBefore(configs) {
-  if (compacts(configs) || Number(configs['retention.bytes'] ?? -1) >= 0) return Infinity
-  const retentionMs = Number(configs['retention.ms'] ?? 0)
-  return retentionMs < 0 ? -Infinity : Date.now() - retentionMs + SKEW_MS
-}
+const removableBefore = (configs) =>
+  compacts(configs) || retentionOf(configs, 'retention.bytes') < Infinity ? Infinity : expiredBefore(configs)
+
+/** Infinity if the topic has no such limit. @param {Configs} configs @param {'retention.ms' | 'retention.bytes'} name */
+export const retentionOf = (configs, name) =>
+  configs['cleanup.policy']?.includes('delete') && Number(configs[name] ?? -1) >= 0 ? Number(configs[name]) : Infinity
+
+/** Records with a smaller timestamp are past `retention.ms`. @param {Configs} configs */
+export const expiredBefore = (configs) => Date.now() - retentionOf(configs, 'retention.ms') + SKEW_MS
 
 /**
  * A copy can't end before an open transaction, because committed records may come after its first record.

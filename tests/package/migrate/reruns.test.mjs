@@ -1,0 +1,110 @@
+// A later run of `migrate` repairs or names what has changed on either side. tests/clients/migrate/kafka/ has random changes.
+import assert from 'node:assert/strict'
+import { migrate } from '../../../dist/sdk/node.js'
+import { until } from '../../support/node.mjs'
+import { test } from '../../support/tiers.mjs'
+import { configsOf } from '../options/tools.mjs'
+import { EAGER_COMPACTION, side } from './clusters.mjs'
+
+const BEFORE = 'message.timestamp.before.max.ms'
+
+test('a rerun', async (t) => {
+  const config = { 'log.cleaner.backoff.ms': 20, 'log.retention.check.interval.ms': 50 }
+  const [source, target] = await Promise.all([side(t, { config }), side(t, { config })])
+  const move = (topic, options) => migrate({ from: source.cluster, to: target.cluster, topics: [topic], ...options })
+  const moved = async (topic, configs = {}) => {
+    await source.create(topic, configs)
+    await source.send(topic, 'a', 'b', 'c')
+    await move(topic)
+  }
+  const haveSameConfigs = async (topic) =>
+    assert.deepEqual(await configsOf(target.admin, topic), await configsOf(source.admin, topic))
+  const deleteFirst = ({ admin }, topic) =>
+    admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '1' }] })
+
+  await t.test('names a topic and a group that the source has deleted', async () => {
+    await moved('dropped')
+    await source.commit('former', 'dropped', 1)
+    await move('dropped')
+    await source.admin.deleteGroups(['former'])
+    await assert.rejects(
+      move('dropped'),
+      /'former': it has an offset in dropped-0 on the target, and none in the source/,
+    )
+    await source.admin.deleteTopics({ topics: ['dropped'] })
+    await assert.rejects(move('', { topics: undefined }), /'dropped': .*the source has deleted it since/)
+  })
+
+  await t.test('names a key whose tombstone has expired, and a key that the target has lost', async () => {
+    await moved('users', EAGER_COMPACTION)
+    await source.deleteKeys('users', 'b')
+    await assert.rejects(move('users'), /the source has deleted the key 'b'.*delete it on the target/)
+    await target.admin.deleteTopics({ topics: ['users'] })
+    await move('users')
+    await deleteFirst(target, 'users')
+    await assert.rejects(move('users'), /the target lacks the latest value of the key 'a'/)
+  })
+
+  await t.test('lets retention.bytes explain missing records only if the topic is full', async () => {
+    await moved('roomy', { 'retention.bytes': 1e9 })
+    await deleteFirst(target, 'roomy')
+    await assert.rejects(move('roomy'), /the target lacks the record at offset 0/)
+
+    await moved('full', { 'retention.bytes': 1024, 'segment.bytes': 1024 })
+    for (const letter of 'defg') await source.send('full', { value: letter.repeat(700) })
+    await until(
+      'the source has deleted records',
+      async () => (await source.admin.fetchTopicOffsets('full'))[0].low !== '0',
+    )
+    await move('full')
+  })
+
+  await t.test("passes on the source's new configs, but replaces no administrator's", async () => {
+    await moved('tuned', { 'retention.ms': 1e9 })
+    await source.alter('tuned', { 'retention.ms': 2e9, 'segment.bytes': 5e6 })
+    assert.equal((await move('tuned')).items[0].counts.configs, 2)
+    await haveSameConfigs('tuned')
+    await target.alter('tuned', { 'retention.ms': -1 })
+    await move('tuned', { allowLoss: true })
+    await assert.rejects(move('tuned'), /keeps retention.ms=-1 instead of retention.ms=2000000000/)
+  })
+
+  await t.test('needs no change of a cleanup policy, and fails if the final configs are refused', async (t) => {
+    const admins = Object.getPrototypeOf(target.admin)
+    const { alterConfigs } = admins
+    const refusing = t.mock.method(admins, 'alterConfigs', (given) =>
+      alterConfigs.call(target.admin, JSON.parse(JSON.stringify(given).replace(/compact|LogAppendTime/, 'refused'))),
+    )
+    await moved('fixed', { 'cleanup.policy': 'compact,delete', 'retention.ms': 3_600_000 })
+    await haveSameConfigs('fixed')
+    await assert.rejects(moved('stamped', { 'message.timestamp.type': 'LogAppendTime' }), /needs .*=LogAppendTime/)
+    await assert.rejects(move('stamped'), /keeps message.timestamp.type=CreateTime/)
+    refusing.mock.restore()
+    await move('stamped')
+    await haveSameConfigs('stamped')
+  })
+
+  await t.test('replaces the temporary configs of an interrupted run of 0.4.0', async () => {
+    const created = { 'cleanup.policy': 'delete', 'retention.ms': -1, [BEFORE]: '9223372036854775806' }
+    const changed = { 'cleanup.policy': 'compact', [BEFORE]: '9223372036854775805' }
+    for (const [topic, marked] of Object.entries({ created, changed })) {
+      await source.create(topic, { 'cleanup.policy': 'compact', 'message.timestamp.type': 'LogAppendTime' })
+      await source.send(topic, 'a')
+      await target.create(topic, marked)
+      assert.equal((await move(topic)).items[0].action, 'resume')
+      await haveSameConfigs(topic)
+    }
+  })
+
+  await t.test('is asked for if the source gets a topic, an offset or a config meanwhile', async () => {
+    await moved('busy')
+    assert.equal((await move('busy')).needsAnotherRun, false)
+    for (const onPlan of [() => source.commit('new', 'busy', 1), () => source.alter('busy', { 'retention.ms': 1e9 })])
+      assert.equal((await move('busy', { onPlan })).needsAnotherRun, true)
+    const { cluster, create } = await side(t)
+    assert.equal(
+      (await move('', { from: cluster, topics: undefined, onPlan: () => create('late') })).needsAnotherRun,
+      true,
+    )
+  })
+})

@@ -1,0 +1,64 @@
+// Finds what only the memory of a running queue server has: transient messages and non-durable queues.
+import { JOURNAL_TOPIC, TabmqOptionError } from '../../base/index.js'
+import { listSourceQueues } from '../../platform/index.js'
+import { withAdmin } from '../admins.js'
+import { counted, lengthsOf, nameOf } from './queues.js'
+import { hasServer } from './topic.js'
+
+export const QUEUES_CHANGED =
+  "The source's queues have changed during the migration. Stop their clients and migrate again " +
+  'before you start a queue server on the target'
+const UNKNOWN =
+  "transient messages (amqplib's default) and non-durable queues are only in the memory of the source's queue server, " +
+  'and stay behind. Pass --source-management-url to check that there are none, or --no-queues to move the queues later'
+
+/** @typedef {{ vhost: string, name: string, type: string, durable: boolean, exclusive: boolean, messages: number }} Listed */
+
+/**
+ * Also reads what the journal has gained.
+ * @param {import('./queues.js').Context} context @param {import('./reader.js').JournalReader} journal
+ * @returns {Promise<import('../step.js').Omission[]>}
+ */
+export async function onlyInMemory(context, journal) {
+  if (!context.source.isLive) return []
+  const [{ end }, stored] = [journal, lengthsOf(journal)]
+  const queues = await servedQueues(context)
+  if (!queues) return [{ kind: 'journal', name: JOURNAL_TOPIC, text: UNKNOWN, losesMessages: true }]
+  await journal.read()
+  if (context.options.sourceManagementUrl) {
+    const names = new Set(queues.map(nameOf))
+    if ([...lengthsOf(journal).keys()].some((name) => stored.has(name) && !names.has(name)))
+      throw new TabmqOptionError(
+        'sourceManagementUrl',
+        'has other queues than the source. Is it that of another server?',
+      )
+  }
+  // Each of these records may be a persistent message that the server has counted.
+  const gained = journal.end - end
+  return queues.flatMap((queue) => {
+    const name = nameOf(queue)
+    const isDurable = stored.has(name) || (queue.durable && !queue.exclusive)
+    const lost = queue.messages - (stored.get(name) ?? 0)
+    if (queue.type === 'stream' || (isDurable && lost <= 0)) return []
+    if (isDurable && lost <= gained) {
+      context.needsAnotherRun(QUEUES_CHANGED)
+      return []
+    }
+    const text = isDurable
+      ? `${counted(lost, 'transient message')} would stay behind`
+      : `is not durable, and stays behind with ${counted(lost, 'message')}`
+    return [{ kind: 'queue', name, text, losesMessages: lost > 0 }]
+  })
+}
+
+/** Undefined if a server may be running that can't be asked. @param {import('./queues.js').Context} context */
+async function servedQueues({ source, options: { sourceManagementUrl: url, ca }, signal }) {
+  if (url) return /** @type {Listed[]} */ (await listSourceQueues(url, ca, signal))
+  const { queues, isOnlyHere } = /** @type {import('../source/open.js').OpenSource} */ (source)
+  const answer = await queues?.api('GET', '/api/queues').catch(() => undefined)
+  if (answer?.status === 200) return /** @type {Listed[]} */ (answer.body)
+  const isServed =
+    (await withAdmin(source.kafka, signal, hasServer)) ??
+    (!isOnlyHere || (queues && !['killed', 'failed', 'closed'].includes(queues.state)))
+  return isServed ? undefined : []
+}

@@ -1,0 +1,94 @@
+// Gives an existing topic of the target the configs for the copy, and then the source's.
+import { KafkaJSNonRetriableError } from '../../base/index.js'
+import { effectiveConfigs } from '../../remote/index.js'
+import { differing, listed, picked } from './configs.js'
+import { readReplaceable, writeReplaceable } from './replaceable.js'
+import { alterTopic, mayAlterTopic } from './target.js'
+
+/** @typedef {import('./configs.js').Configs} Configs @typedef {import('../admins.js').Admin} Admin */
+
+export class ConfigChange {
+  #topic
+  /** The source's values of the configs that are compared. @type {Configs} */ #wanted = {}
+  /** The names of those to which an administrator has given another value. @type {string[]} */ #foreign = []
+  /** What the topic has now. @type {Configs} */ actual = {}
+  /** The names of the configs that are set on the topic itself. @type {string[]} */ own = []
+  /** What the topic has at the end. @type {Configs} */ final = {}
+  /** The other values that the copy needs. @type {Configs} */ temporary = {}
+
+  /** @param {import('./replaceable.js').Topic} topic */
+  constructor(topic) {
+    this.#topic = topic
+  }
+
+  /** The names of the configs that get the source's value. */
+  get updated() {
+    return differing(this.actual, this.final)
+  }
+
+  /** The names of the configs that keep another value than the source's. */
+  get kept() {
+    return differing(this.final, this.#wanted)
+  }
+
+  /**
+   * Only reads.
+   * @param {Admin} admin @param {import('../../remote/mirrored-configs.js').Effective} source
+   * @param {{ canReadProgress: boolean, canAlter: boolean }} access
+   */
+  async plan(admin, source, { canReadProgress, canAlter }) {
+    const { topic } = this.#topic
+    const { all: actual, own } = await effectiveConfigs(admin, topic)
+    const replaceable = canReadProgress ? await readReplaceable(admin, this.#topic, actual) : undefined
+    Object.assign(this, { actual, own, final: { ...actual } })
+    this.#wanted = { ...picked(source.all, Object.keys(replaceable ?? {})), ...source.copied }
+    for (const name of differing(actual, this.#wanted)) {
+      // The last run has not compared a config that the source has got since.
+      const isReplaceable = replaceable && (replaceable[name]?.includes(actual[name]) ?? !own.includes(name))
+      if (!isReplaceable) this.#foreign.push(name)
+      else if (canAlter && (await mayAlterTopic(admin, topic, picked(this.#wanted, [name]))))
+        this.final[name] = this.#wanted[name]
+    }
+  }
+
+  /** @param {Admin} admin */
+  async begin(admin) {
+    const during = { ...this.final, ...this.temporary }
+    const changes = picked(during, differing(this.actual, during))
+    if (Object.keys(changes).length === 0) return
+    await this.#remember(admin, [this.actual, during, this.final])
+    await this.#apply(admin, changes, changes)
+  }
+
+  /** Rejects unless the topic ends with the planned configs. @param {Admin} admin */
+  async finish(admin) {
+    const [changes, expected] = [this.temporary, this.#wanted].map((some) => picked(this.final, Object.keys(some)))
+    await this.#remember(admin, [await this.#apply(admin, changes, expected)])
+  }
+
+  /** Resolves with the topic's configs. @param {Admin} admin @param {Configs} changes @param {Configs} expected */
+  async #apply(admin, changes, expected) {
+    const { topic } = this.#topic
+    let reason = ''
+    if (Object.keys(changes).length > 0)
+      await alterTopic(admin, topic, changes).catch((error) => {
+        if (error.retriable !== false) throw error
+        reason = ` (${error.message})`
+      })
+    const { all } = await effectiveConfigs(admin, topic)
+    const wrong = differing(all, expected)
+    if (wrong.length === 0) return all
+    throw new KafkaJSNonRetriableError(
+      `Topic '${topic}' has ${listed(picked(all, wrong))} on the target, but needs ${listed(picked(expected, wrong))}${reason}. ` +
+        'Set that there, or delete the topic and create it with these values',
+    )
+  }
+
+  /** @param {Admin} admin @param {Configs[]} states in which the next run may find the topic */
+  #remember(admin, states) {
+    const valuesOf = (/** @type {string} */ name) =>
+      this.#foreign.includes(name) ? [] : [...new Set(states.flatMap((configs) => configs[name] ?? []))]
+    const values = Object.fromEntries(Object.keys(this.#wanted).map((name) => [name, valuesOf(name)]))
+    return writeReplaceable(admin, this.#topic, values)
+  }
+}

@@ -1,0 +1,47 @@
+// Remembers which values of a topic's configs a migration may replace: the source's earlier ones, and those that it has
+// set for the time of a copy. Any other value is an administrator's. This never decides whether two topics are equal.
+//
+// They are the metadata of a committed offset in the topic's partition 0, as JSON:
+//
+//   version  1
+//   topic    the topic's id on the target. With another id, the commit is ignored.
+//   values   a list of values for each config that was compared
+import { fieldsOf } from '../../base/index.js'
+import { ANY_TIMESTAMP, BEFORE, KEEP_ALL } from './configs.js'
+
+/** All sources share it, because each snapshot of a cluster is another source. */
+export const CONFIGS_GROUP = 'tabmq-migrate.configs'
+const VERSION = 1
+/**
+ * The release 0.4.0 marked temporary configs with these values of `message.timestamp.before.max.ms`.
+ * @type {Record<string, import('./configs.js').Configs | undefined>}
+ */
+const MARKED = { '9223372036854775806': { ...KEEP_ALL, ...ANY_TIMESTAMP }, '9223372036854775805': ANY_TIMESTAMP }
+
+/**
+ * @typedef {Record<string, string[] | undefined>} Replaceable
+ * @typedef {{ topic: string, topicId: string | undefined }} Topic
+ */
+
+/**
+ * Undefined if no run is known to have used the topic. Rejects if a newer tabmq has.
+ * @param {import('../admins.js').Admin} admin @param {Topic} topic @param {import('./configs.js').Configs} actual
+ * @returns {Promise<Replaceable | undefined>}
+ */
+export async function readReplaceable(admin, { topic, topicId }, actual) {
+  const [{ partitions }] = await admin.fetchOffsets({ groupId: CONFIGS_GROUP, topics: [topic] })
+  const fields = fieldsOf(partitions.find(({ partition }) => partition === 0)?.metadata ?? null, VERSION, CONFIGS_GROUP)
+  const stored = Object.entries((fields.topic === topicId && fields.values) || {})
+  const marked = MARKED[actual[BEFORE]]
+  const entries = [
+    ...stored.filter(([, values]) => Array.isArray(values)),
+    ...Object.entries(marked ? { ...marked, [BEFORE]: actual[BEFORE] } : {}).map(([name, value]) => [name, [value]]),
+  ]
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined
+}
+
+/** @param {import('../admins.js').Admin} admin @param {Topic} topic @param {Replaceable} values */
+export function writeReplaceable(admin, { topic, topicId }, values) {
+  const metadata = JSON.stringify({ version: VERSION, topic: topicId, values })
+  return admin.setOffsets({ groupId: CONFIGS_GROUP, topic, partitions: [{ partition: 0, offset: '0', metadata }] })
+}
