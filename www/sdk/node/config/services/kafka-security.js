@@ -131,11 +131,13 @@ function doubtsAbout({ config, configs, commands, service, doubts = [] }, listen
     return source && !(path.endsWith('config') ? isFolder(source) : isFile(source))
   })
 
+  const isNamed = Boolean(config.listeners || config['advertised.listeners'])
   const written = byName(configs)
   const hints = [
     // Those whose address can't be read are not among the listeners.
-    ...(config.listeners ? [] : [written.listeners, written['advertised.listeners']])
+    ...[written.listeners, written['advertised.listeners']]
       .flatMap(itemsOf)
+      .filter((item) => !/^['"]?[\w.-]+:\/\/.*:\d{1,5}['"]?$/.test(item) || !isNamed)
       .map((item) => protocolOf(config, item.replace(/['"]|:.*/g, ''))),
     config['security.inter.broker.protocol'],
     ...words.filter((word) => word.includes(UNKNOWN) && /^[a-z.]*listener[a-z.]*=/.test(word)),
@@ -143,7 +145,6 @@ function doubtsAbout({ config, configs, commands, service, doubts = [] }, listen
   const hasSettings =
     Object.keys(config).some((key) => /(?<!zookeeper\.)(sasl\.enabled\.mech|sasl\.jaas|ssl\.keystore)/.test(key)) ||
     /login\.config/.test(config.opts)
-  const isNamed = Boolean(config.listeners || config['advertised.listeners'])
   const isHidden =
     listeners.every(({ protocol }) => protocol === 'PLAINTEXT') &&
     (/SASL|SSL/i.test(hints.join()) ||

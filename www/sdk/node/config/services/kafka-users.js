@@ -63,11 +63,18 @@ function usersOfBroker({ config, env, read, images, commands, service }, listene
     return kind === 'Plain' ? usersInJaas(text) : []
   })
 
-  const listOf = (/** @type {string} */ name) =>
-    (env.get(name) ?? env.get(`${name}S`))?.split(/[,;]/).map((one) => one.trim())
-  const hasDefault = !path && modules.length === 0 && images.some((image) => image.includes('bitnami'))
-  const passwords = listOf('KAFKA_CLIENT_PASSWORD') ?? ['bitnami']
-  const names = listOf('KAFKA_CLIENT_USER') ?? (hasDefault ? ['user'] : [])
+  /** Bitnami's image also takes each variable from a file. @param {string} kind */
+  function listOf(kind) {
+    const file = env.get(`KAFKA_CLIENT_${kind}S_FILE`)
+    const names = [`KAFKA_CLIENT_${kind}`, `KAFKA_CLIENT_${kind}S`, `KAFKA_BROKER_${kind}`]
+    const list = file ? (read(file) ?? '') : names.flatMap((name) => env.get(name) ?? []).at(0)
+    return list?.split(/[,;]/).map((one) => one.trim())
+  }
+  // Its well-known login must never stand in for users that can't be read.
+  const hasOwnFile = path || service?.files.targets.some((one) => /(jaas\.conf|server\.properties|\/config)$/.test(one))
+  const hasDefault = !hasOwnFile && modules.length === 0 && images.some((image) => image.includes('bitnami'))
+  const passwords = listOf('PASSWORD') ?? (hasDefault ? ['bitnami'] : [])
+  const names = listOf('USER') ?? (hasDefault ? ['user'] : [])
   return complete([
     [env.get('KAFKA_INTER_BROKER_USER'), env.get('KAFKA_INTER_BROKER_PASSWORD')],
     ...names.map((name, at) => [name, passwords[at]]),

@@ -88,11 +88,14 @@ export class Listeners {
 
   /** Where the open listeners differ from what their users may expect. */
   warnings() {
-    return this.#all.flatMap(({ listener, ports }) => [
+    const all = this.#all.flatMap(({ listener, ports }) => [
       ...portWarnings(listener, ports.byBroker()),
       ...addressWarnings(listener, ports.byBroker()),
       ...certificateWarnings(listener, ports.byBroker(), this.#setting),
     ])
+    // Listeners mostly share their certificate, so its warning is given for the first one only.
+    const causeOf = (/** @type {string} */ warning) => warning.replace(/, where listener \S+/, '')
+    return all.filter((one, at) => all.findIndex((other) => causeOf(other) === causeOf(one)) === at)
   }
 
   /** Some clients look for localhost only at ::1. @param {Listener} listener */
