@@ -305,7 +305,7 @@ testMore(
     await until('the clash is named', () =>
       twice.printed.err.includes(`mq gets a free port, because ${port} is given twice`),
     )
-    assert.match(twice.printed.err, /^tabmq: ignored these unknown configs: .{1,100} and 495 more$/m)
+    assert.match(twice.printed.err, /^tabmq: ignored these unknown configs: .{1,100} and 494 more$/m)
   },
 )
 

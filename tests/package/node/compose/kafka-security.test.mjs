@@ -74,7 +74,7 @@ test("a listener whose security can't be read or enforced stays closed, or opens
     [k({ KAFKA_LISTENERS: 'PLAINTEXT://:1,SSL://:$UNSET' }), "can't tell"],
     [k({ ...SASL, KAFKA_CLIENT_PASSWORDS_FILE: '/gone' }, { image: 'bitnami/kafka' }), 'finds no users'],
     [k(SASL, { image: 'bitnami/kafka', volumes: ['./gone:/bitnami/kafka/config/kafka_jaas.conf'] }), 'finds no users'],
-    [k(jaas()), "can't tell"],
+    [k({ KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN' }), "can't tell"],
     [k({}, { volumes: ['./gone:/mnt/shared/config/server.properties'] }), 'server.properties is missing'],
     [k({}, { volumes: ['./gone:/mnt/shared/config'] }), 'config is missing'],
     [k({}, { env_file: 'gone.env' }), 'gone.env'],

@@ -143,7 +143,7 @@ function doubtsAbout({ config, configs, commands, service, doubts = [] }, listen
     ...words.filter((word) => word.includes(UNKNOWN) && /^[a-z.]*listener[a-z.]*=/.test(word)),
   ]
   const hasSettings =
-    Object.keys(config).some((key) => /(?<!zookeeper\.)(sasl\.enabled\.mech|sasl\.jaas|ssl\.keystore)/.test(key)) ||
+    Object.keys(config).some((key) => /(?<!zookeeper\.)(sasl\.enabled\.mech|\.sasl\.jaas|ssl\.keystore)/.test(key)) ||
     /login\.config/.test(config.opts)
   const isHidden =
     listeners.every(({ protocol }) => protocol === 'PLAINTEXT') &&
