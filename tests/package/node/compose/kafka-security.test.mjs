@@ -99,6 +99,8 @@ test('--host exposes only the listeners that the file offers to other machines',
   const environment = { ...BOTH, ...jaas(), KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:9094' }
   const having = (...more) => withServices(t, { k: kafka(environment, { ports: [...ports, ...more] }) })
   const properties = 'listeners=PLAINTEXT://localhost:1,SASL_PLAINTEXT://:2\nsasl.jaas.config=M required user_a="b";'
+  const withoutUsers = planned(t, { 'server.properties': `listeners=${BOTH.KAFKA_LISTENERS}` })
+  assert.match(outcomeOf(withoutUsers), /^PLAINTEXT 127.0.0.1,/)
   assert.match(outcomeOf(having()), /^SASL_PLAINTEXT 0.0.0.0,listener PLAINTEXT stays closed/)
   for (const plan of [having('127.0.0.1:9094:9094'), planned(t, { 'server.properties': properties })])
     assert.equal(outcomeOf(plan), 'PLAINTEXT 127.0.0.1,SASL_PLAINTEXT 0.0.0.0')

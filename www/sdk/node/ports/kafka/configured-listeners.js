@@ -71,6 +71,7 @@ export function configuredListeners(config, options) {
     const given = {
       getsUsers: Boolean(users) && gets(hasLogin, command?.usersAreFromFiles),
       getsTls: Boolean(tls) && gets(hasTls, command?.tlsIsFromFiles),
+      isBesideSasl: configured.isFromFile && brokers[0].some((one) => hasLogin(one.protocol)),
       isPrivate: isLoopback(configured.host ?? '') && (!isFirst || isSecured || configured.isFromFile),
     }
     const all = byName.map((own) => (own.get(name) ?? configured).demands)

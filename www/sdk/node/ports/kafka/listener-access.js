@@ -41,10 +41,16 @@ export function demandsOfConfigs({ name, protocol }, config, { users, tls, comma
 /**
  * A listener has one protocol on all brokers, because clients are sent from one to another.
  * @param {string} name @param {Demands[]} all of each broker
- * @param {{ getsUsers: boolean, getsTls: boolean, isPrivate: boolean }} given gets…: the option applies to the listener
+ * @param {{ getsUsers: boolean, getsTls: boolean, isPrivate: boolean, isBesideSasl: boolean }} given gets…: the option
+ *   applies to the listener
  * @param {Options} options
  */
-export function listenerAccess(name, all, { getsUsers, getsTls, isPrivate }, { host, users, tls, command }) {
+export function listenerAccess(
+  name,
+  all,
+  { getsUsers, getsTls, isPrivate, isBesideSasl },
+  { host, users, tls, command },
+) {
   const [{ protocol }] = all
   const hasOwnUsers = Boolean(users) && !command?.usersAreFromFiles
   const asked = all.flatMap(({ unmet }) => unmet)
@@ -58,7 +64,7 @@ export function listenerAccess(name, all, { getsUsers, getsTls, isPrivate }, { h
       unmet.push({ need, cause: 'its protocol differs between the brokers' })
 
   // Only a compose file can offer other machines a way around the login.
-  const isBypass = !login && !all.every(({ ca }) => ca) && (hasOwnUsers || (!all[0].addresses && Boolean(users)))
+  const isBypass = !login && (hasOwnUsers || (!all[0].addresses && isBesideSasl))
   // A program has no flag, and released ones rely on such a listener.
   const reach = { host, insecure: command ? command.insecure : true }
   const ofBrokers = all.map(({ addresses }) =>
@@ -85,7 +91,9 @@ export function listenerAccess(name, all, { getsUsers, getsTls, isPrivate }, { h
     certificates: access.tls ? certificates : [],
     warning:
       access.warning ??
-      (isBypass && !isLoopback(host) ? `listener ${name} has no login, so it listens only on 127.0.0.1` : undefined),
+      (isBypass && !isLoopback(host)
+        ? `listener ${name} has no SASL login, so it listens only on 127.0.0.1`
+        : undefined),
   }
 }
 
