@@ -280,6 +280,11 @@ impl Connections {
         self.inbound.get(&conn).map_or("", |inbound| &inbound.host)
     }
 
+    /// False for brokers and for the clients in the cluster's process.
+    pub(super) fn is_external(&self, conn: Conn) -> bool {
+        self.inbound.get(&conn).is_none_or(|inbound| inbound.reached.is_some())
+    }
+
     /// A connection was closed. Returns this broker's requests that will get no response.
     pub fn closed(&mut self, conn: Conn) -> Vec<RequestId> {
         match conn {

@@ -75,7 +75,9 @@ impl Broker {
     }
 
     fn serve_client(&mut self, asked: Asked, mut body: Request) {
-        if let Some(reply) = self.fault_for(&asked, &mut body) {
+        if let Some(reply) =
+            self.refuse_hidden(&asked, &mut body).or_else(|| self.fault_for(&asked, &mut body))
+        {
             return self.fx.replies.push_back((asked.token, reply));
         }
         if let Err(message) = repeats::check(&body) {

@@ -20,7 +20,9 @@ mod producers;
 
 pub use advisory::Advice;
 pub use broker::Broker;
-pub use client::{Client, ConsumerNumber, Context, Dispatch, Event, Login, Sending, Subscription, Verdict};
+pub use client::{
+    Client, ConsumerNumber, Context, Dispatch, Event, Login, Sending, Subscription, Verdict, authenticate,
+};
 pub use connection::{Connection, Progress, Wire};
 pub use error::{Error, Exception};
 pub use link::Link;

@@ -100,7 +100,9 @@ impl OpenWire {
         let (password, user) = (from.text()?.unwrap_or_default(), from.text()?);
         from.skip("abbb")?;
         self.is_fault_tolerant = from.bool()?;
-        if let Err(error) = client.authenticate(user.as_deref(), password.as_bytes()) {
+        if let Err(error) =
+            tabmq_jms::authenticate(client, context.queues, user.as_deref(), password.as_bytes())
+        {
             return Ok(reply.deny(error));
         }
         let user = user.unwrap_or_default();

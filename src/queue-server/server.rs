@@ -12,7 +12,7 @@ use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::ClientOptions;
 use tabmq_client::net::Net;
-use tabmq_queues::{ConnectionId, PortUsers, Queues};
+use tabmq_queues::{ConnectionId, Name, PortUsers, Queues, Separation};
 
 use crate::brokers::{Brokers, Owner, renumbered};
 use crate::host::{Input, Options, Output, Sharing, SocketId, State};
@@ -71,7 +71,19 @@ pub struct Server {
     connections: u64,
     is_tracing: bool,
     is_recording: bool,
+    is_separate: bool,
     outputs: VecDeque<Output>,
+}
+
+impl Separation for Server {
+    /// Call it before the first turn.
+    fn separate_from_kafka(&mut self) {
+        self.is_separate = true;
+    }
+
+    fn kept_topics(&self) -> Vec<Name> {
+        self.queues.as_ref().map(Queues::kept_topics).unwrap_or_default()
+    }
 }
 
 impl Server {
@@ -104,6 +116,7 @@ impl Server {
             connections: 0,
             is_tracing: false,
             is_recording: false,
+            is_separate: false,
             outputs: VecDeque::from([Output::State(State::Loading)]),
         }
     }
@@ -343,6 +356,9 @@ impl Server {
                 let queues = self.queues.insert(queues);
                 queues.set_tracing(self.is_tracing);
                 queues.set_recording(self.is_recording);
+                if self.is_separate {
+                    queues.separate_from_kafka();
+                }
                 self.start_waiting();
             }
             self.serve()?;

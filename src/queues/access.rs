@@ -4,7 +4,7 @@ use md5::Md5;
 use sha2::{Digest, Sha256, Sha512};
 
 use crate::pattern::Pattern;
-use crate::{Error, ErrorKind};
+use crate::{Error, ErrorKind, Queues};
 
 const SALT_BYTES: usize = 4;
 /// RabbitMQ's name of each hash function, and the bytes of a salt with its hash.
@@ -98,6 +98,16 @@ impl PortUsers {
         // As hashes, so that the time tells nothing of the password.
         Some(Hashing::Sha256.hash(&[], own.as_bytes()) == Hashing::Sha256.hash(&[], password))
     }
+}
+
+/// For protocols that check no permissions: a port with an empty list of users admits the journal's administrators, who
+/// could give themselves any permission. As on all ports with users, guest needs another password than guest.
+pub fn admits_administrator(port: &PortUsers, queues: &Queues, user: &str, password: &[u8]) -> bool {
+    let is_administrator =
+        |it: &User| it.has_password(password) && it.tags.iter().any(|tag| tag == "administrator");
+    port.0.is_empty()
+        && (user != "guest" || password != b"guest")
+        && queues.user(user).is_some_and(is_administrator)
 }
 
 /// Without the passwords.

@@ -50,6 +50,7 @@ mod view;
 mod warnings;
 
 pub use access::{Permission, PortUsers, User};
+pub use calls::separation::Separation;
 pub use error::{Error, ErrorKind};
 pub use event::{DeathReason, DropReason, Event};
 pub use exchange_types::EXCHANGE_TYPES;

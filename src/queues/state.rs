@@ -211,6 +211,8 @@ pub(crate) struct Appending {
 pub(crate) struct Topics {
     /// Each with its number of records.
     pub known: SortedMap<Name, u64>,
+    /// `Some` if the queues are separate from Kafka. See `Separation::kept_topics`.
+    pub kept: Option<tabmq_base::sorted::SortedSet<Name>>,
     /// True while dead letters and shovels wait for the first list after loading, because some may be for a topic.
     pub is_listing: bool,
     pub requests: VecDeque<TopicRequest>,

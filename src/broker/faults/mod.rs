@@ -12,7 +12,7 @@ mod target;
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
-use tabmq_base::types::{LogId, TopicId, TopicName};
+use tabmq_base::types::{LogId, TopicId, TopicName, Uuid};
 use tabmq_effects::{Reply, ReplyToken};
 use tabmq_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use tabmq_protocol::messages::{FetchRequest, FetchResponse};
@@ -136,7 +136,7 @@ impl Broker {
             }
         };
         let refusal = match injected.rest {
-            Some(Fault::Error(error)) => Some(refusal(body, asked.version, error)),
+            Some(Fault::Error(error)) => Some(refusal(body, asked.version, error, MESSAGE)),
             _ => None,
         };
         if injected.rest.is_some() || !injected.failures.is_empty() {
@@ -228,11 +228,16 @@ fn end_fetch_session(body: &Request) -> Option<Reply> {
     matches!(body, Request::Fetch(fetch) if fetch.session_epoch > 0).then(|| Reply::Response(ended.into()))
 }
 
-fn refusal(body: &Request, version: i16, error: ErrorCode) -> Reply {
+/// The name and the id of each topic in a request. It usually has only one of the two.
+pub(super) fn topics_in(body: &mut Request) -> Vec<(StrBytes, Uuid)> {
+    requests::targets(body).into_iter().filter_map(|it| it.topic).map(|it| (it.name, it.id)).collect()
+}
+
+pub(super) fn refusal(body: &Request, version: i16, error: ErrorCode, message: &str) -> Reply {
     match body {
         Request::Produce(produce) if produce.acks == 0 => Reply::Close(error),
         Request::Fetch(fetch) => Reply::Response(refused_fetch(fetch, error).into()),
-        _ => Reply::Response(body.refuse(version, error, MESSAGE)),
+        _ => Reply::Response(body.refuse(version, error, message)),
     }
 }
 

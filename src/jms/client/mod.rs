@@ -14,6 +14,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Instant;
+use tabmq_queues::access::admits_administrator;
 use tabmq_queues::jms::{Address, CLIENT_ID, VHOST};
 use tabmq_queues::{ConnectionId, Name, Output, PortUsers, Queues, SessionId, Table, Value};
 
@@ -106,6 +107,19 @@ pub struct Client {
     held_bytes: usize,
     answers: Answers,
     events: VecDeque<Event>,
+}
+
+/// As `Client::authenticate`, for a port that may admit the journal's administrators.
+pub fn authenticate(
+    client: &mut Client,
+    queues: &Queues,
+    user: Option<&str>,
+    password: &[u8],
+) -> Result<(), Error> {
+    client
+        .port_users
+        .take_if(|port| user.is_some_and(|user| admits_administrator(port, queues, user, password)));
+    client.authenticate(user, password)
 }
 
 impl Client {

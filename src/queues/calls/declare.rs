@@ -4,6 +4,7 @@ use super::checks::{
     REPLY_TO, check_new_name, check_owner, clean, detach, exchange_named, locked, not_found, queue_named,
     refuse, unsupported,
 };
+use super::streams::topic_of;
 use crate::access::Access;
 use crate::audit::Place;
 use crate::entry::{Entry, QueueId};
@@ -155,7 +156,7 @@ impl Queues {
             vhost.permit(&client, Access::Write, exchange_named(&client.vhost, exchange))?;
         }
         if let Some(topic) = argument("x-kafka-topic") {
-            Self::check_source(resource, topic)?;
+            self.check_source(resource, topic)?;
             self.permit_topic(&client, topic)?;
         }
         if let Some(topic) = existing.map(|queue| queue.id) {
@@ -169,7 +170,7 @@ impl Queues {
         }
         let id = QueueId(self.next_id());
         let role = if kind == QueueType::Stream {
-            Self::stream_role(&client.vhost, &name, false)
+            Self::stream_role(&client.vhost, &name, false, self.is_separate())
         } else {
             Role::Plain
         };
@@ -228,7 +229,9 @@ impl Queues {
         if let Some(queue) = self.queues.get(&id).filter(|queue| queue.spec.durable) {
             let owns_topic = matches!(queue.role, Role::Stream { owns_topic: true, .. });
             let key = record::key(record::QUEUE, &[&queue.vhost, &queue.name]);
-            self.store.define(key, record::queue(id, &queue.spec, owns_topic));
+            let is_separate =
+                queue.topic().is_some_and(|it| *it != topic_of(&queue.vhost, &queue.name, false));
+            self.store.define(key, record::queue(id, &queue.spec, owns_topic, is_separate));
         }
     }
 

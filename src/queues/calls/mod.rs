@@ -21,6 +21,7 @@ mod outputs;
 mod parameters;
 mod publish;
 mod repair;
+pub(crate) mod separation;
 mod settle;
 mod shovel_transfer;
 mod shovels;

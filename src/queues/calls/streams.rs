@@ -4,6 +4,7 @@ use super::checks::refuse;
 use super::dispatch::CONSUMER_TIMEOUT;
 use super::outputs::{STREAM_OFFSET, without_bcc};
 use super::publish::Origin;
+use super::separation::SEPARATE;
 use crate::entry::QueueId;
 use crate::queue::{Positions, Queue, Role, Source};
 use crate::session::{Held, Outgoing, Pending};
@@ -26,7 +27,7 @@ const SOURCE_WINDOW: (u64, u64) = (10_000, 64 << 20);
 const SOURCE_UNCOMMITTED_BYTES: usize = 8 << 20;
 
 /// True for the name of a topic that is a stream of `/`: valid in Kafka, not internal, and not that of another stream's topic.
-fn is_plain_topic(name: &str) -> bool {
+pub(super) fn is_plain_topic(name: &str) -> bool {
     (1..=249).contains(&name.len())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
         && !matches!(name, "." | "..")
@@ -35,8 +36,8 @@ fn is_plain_topic(name: &str) -> bool {
 }
 
 /// The topic of a stream: its name if that is possible, and else `amq.stream.VHOST.NAME.HASH`. Stored streams depend on this.
-fn topic_of(vhost: &str, name: &Name) -> Name {
-    if vhost == "/" && is_plain_topic(name) {
+pub(super) fn topic_of(vhost: &str, name: &Name, is_separate: bool) -> Name {
+    if !is_separate && vhost == "/" && is_plain_topic(name) {
         return name.clone();
     }
     let legal = |text: &str| -> String {
@@ -57,7 +58,12 @@ fn forget(store: &mut Store, queue: QueueId, positions: &Positions) {
 impl Queues {
     /// The next thing that the server is to do with a topic.
     pub fn pop_topic_request(&mut self) -> Option<TopicRequest> {
-        self.topics.requests.pop_front()
+        loop {
+            let request = self.topics.requests.pop_front()?;
+            if !self.refuse_separate(&request) {
+                return Some(request);
+            }
+        }
     }
 
     /// The answer to a request. `Ok(true)` says that a `Create` has made a new topic.
@@ -136,9 +142,10 @@ impl Queues {
     /// True if no queue has this name, but a topic that was just made could. Then the session's next barrier waits for a new list of
     /// topics.
     pub fn find_topic(&mut self, session: SessionId, name: &str) -> bool {
-        let is_possible = self.scope(session).is_ok_and(|(session, vhost)| {
-            &*session.client.vhost == "/" && is_plain_topic(name) && !vhost.queues.contains_key(name)
-        });
+        let is_possible = !self.is_separate()
+            && self.scope(session).is_ok_and(|(session, vhost)| {
+                &*session.client.vhost == "/" && is_plain_topic(name) && !vhost.queues.contains_key(name)
+            });
         if is_possible {
             self.request(Purpose::Other, Some(session), |id| TopicRequest::List { id });
         }
@@ -163,11 +170,14 @@ impl Queues {
         }
     }
 
-    pub(super) fn stream_role(vhost: &str, name: &Name, owns_topic: bool) -> Role {
-        Role::Stream { topic: topic_of(vhost, name), is_declared: true, owns_topic }
+    pub(super) fn stream_role(vhost: &str, name: &Name, owns_topic: bool, is_separate: bool) -> Role {
+        Role::Stream { topic: topic_of(vhost, name, is_separate), is_declared: true, owns_topic }
     }
 
-    pub(super) fn check_source(queue: Resource, topic: &str) -> Result<(), Error> {
+    pub(super) fn check_source(&self, queue: Resource, topic: &str) -> Result<(), Error> {
+        if self.is_separate() {
+            return refuse(format!("invalid arg 'x-kafka-topic' for {queue}: {SEPARATE}"));
+        }
         if is_plain_topic(topic) {
             return Ok(());
         }
@@ -189,7 +199,8 @@ impl Queues {
     }
 
     fn show_topic(&mut self, topic: Name) {
-        if is_plain_topic(&topic)
+        if !self.is_separate()
+            && is_plain_topic(&topic)
             && self.vhosts.get("/").is_some_and(|vhost| !vhost.queues.contains_key(&topic))
         {
             let arguments = Table::from_iter([("x-queue-type", Value::text("stream"))]);
@@ -204,7 +215,7 @@ impl Queues {
     /// Makes a declared stream of one that was only a topic. The topic keeps its configs, and outlives the stream.
     pub(super) fn declare_topic(&mut self, id: QueueId, spec: Option<QueueSpec>) {
         let Some(queue) = self.queues.get_mut(&id) else { return };
-        queue.role = Self::stream_role(&queue.vhost, &queue.name, false);
+        queue.role = Self::stream_role(&queue.vhost, &queue.name, false, false);
         if let Some(spec) = spec {
             queue.spec = spec;
         }

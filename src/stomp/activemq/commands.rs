@@ -91,7 +91,7 @@ impl Stomp {
             intervals.ok_or_else(|| Error::new(format!("Invalid heart-beat header:{heartbeats}")))?;
         let (sends, wants) = if self.is_in_process { (0, 0) } else { (sends, wants) };
         let passcode = frame.text("passcode").unwrap_or_default();
-        client.authenticate(frame.text("login").as_deref(), passcode.as_bytes())?;
+        tabmq_jms::authenticate(client, context.queues, frame.text("login").as_deref(), passcode.as_bytes())?;
         let given_id = frame.text("client-id").filter(|id| !id.is_empty());
         let client_id = given_id.unwrap_or_else(|| context.queues.new_jms_id());
         let login = Login {

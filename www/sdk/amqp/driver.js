@@ -40,6 +40,7 @@ export class Driver {
   #damageCount = 0
   /** @type {Sharing | undefined} */ #sharing
   #isLoaded = false
+  #owesKeptTopics
   /** @type {MessagePort | undefined} */ #acceptor
   /** Takes the response, by request. @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */
   #requests = new Map()
@@ -50,7 +51,7 @@ export class Driver {
    * @param {Extract<import('./messages.js').ToWorker, { type: 'open' }>} options @param {WebAssembly.Memory} memory
    * @param {(message: FromWorker, transfer?: Transferable[]) => void} post
    */
-  constructor({ journal, cacheBytes }, memory, post) {
+  constructor({ journal, cacheBytes, isSeparate = false }, memory, post) {
     this.#memory = memory
     this.#post = post
     const take = this.#take.bind(this)
@@ -67,6 +68,8 @@ export class Driver {
     this.#sharing = sharing && new Sharing(take, post)
     this.#brokers.wasReached = sharing?.isPatient ?? false
     this.#server = new QueueServer(now(), hosts, ports, seed, cacheBytes, this.#sink(), shared)
+    if (isSeparate) this.#server.separateFromKafka()
+    this.#owesKeptTopics = isSeparate
     this.#take((server, at) => server.tick(at))
   }
 
@@ -203,6 +206,10 @@ export class Driver {
       this.#schedule(this.#server.turn(at) ?? Infinity)
       for (let text; (text = this.#server.nextWarning());) this.#post({ type: 'warning', text })
       if (!this.#isLoaded && !this.#isEnded) this.#followStart()
+      if (this.#isLoaded && this.#owesKeptTopics) {
+        this.#owesKeptTopics = false
+        this.#post({ type: 'keptTopics', topics: this.#server.keptTopics() })
+      }
     } catch (error) {
       this.#end({ cause: 'crashed', reason: this.#reasonOf(error) })
     }

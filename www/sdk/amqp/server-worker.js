@@ -66,7 +66,8 @@ export class ServerWorker {
       this.#lose({ cause: 'crashed', reason: event.message })
     }
     worker.onmessage = ({ data }) => this.#heard(data)
-    this.#send({ type: 'open', version: QUEUES_VERSION, module, journal: this.#link.journal(), cacheBytes })
+    const { isSeparate } = this.#link
+    this.#send({ type: 'open', version: QUEUES_VERSION, module, journal: this.#link.journal(), cacheBytes, isSeparate })
   }
 
   /** @param {import('./messages.js').FromWorker | { type: 'failed' }} message */
@@ -82,6 +83,8 @@ export class ServerWorker {
         return this.#finish({ cause: 'failed', reason: otherScript('amqp-worker.js').text })
       case 'state':
         return this.#on.state({ state: message.state, reason: message.reason })
+      case 'keptTopics':
+        return this.#link.hideTopics?.(message.topics)
       case 'damage':
         return this.#on.damage(message.damage)
       case 'trace':

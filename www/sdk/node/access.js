@@ -2,11 +2,12 @@
 import { EVERYWHERE, isLoopback } from './ports/hosts.js'
 
 export const THIS_MACHINE = '127.0.0.1'
+const NEEDS = { login: 'its login', tls: 'TLS', separation: 'separate queues' }
 
 /**
  * Something that a file asks of a port, and that tabmq can't enforce.
  * @typedef {Object} Unmet
- * @property {'login' | 'tls'} need
+ * @property {keyof typeof NEEDS} need
  * @property {string} cause follows "because", as in "its JAAS file /etc/jaas.conf is not mounted"
  * @property {string} [flag] that supplies it, such as "--user"
  */
@@ -35,7 +36,7 @@ export function accessTo({ name, login = false, tls = false, addresses = [''], u
   if (unmet.length === 0) return { isOpen: true, host: isOffered ? host : local, login, tls }
 
   const lacks = (/** @type {Unmet['need']} */ what) => unmet.some(({ need }) => need === what)
-  const missing = [lacks('login') && 'its login', lacks('tls') && 'TLS'].filter(Boolean).join(' and ')
+  const missing = [...new Set(unmet.map(({ need }) => NEEDS[need]))].join(' and ')
   const causes = [...new Set(unmet.map(({ cause }) => cause))].join(', and ')
   if (insecure) {
     const warning = `${name} is open without ${missing}, for this machine only, because ${causes}`
@@ -45,4 +46,99 @@ export function accessTo({ name, login = false, tls = false, addresses = [''], u
   const advice = flags.every(Boolean) ? `Use ${flags.join(' and ')}, or` : 'Use'
   const warning = `${name} stays closed, because ${causes}. ${advice} --insecure-ports to open it without ${missing}, for this machine only`
   return { isOpen: false, host: local, login, tls, warning }
+}
+
+/** @typedef {import('./config/plan.js').Plan} Plan */
+/** @typedef {import('./config/services/queue-service.js').QueueService} QueueService */
+/** @typedef {import('./ports/queues/queue-ports.js').Service} Ports */
+/** @typedef {Reach & Pick<Ports, 'users' | 'tls'>} Flags */
+/** Those who may reach some data. Without `users`: RabbitMQ's administrators. @typedef {{ name: string, users?: Record<string, string> }} Realm */
+
+/**
+ * True if Kafka's ports and the queue server's must not reach each other's data. That is so as soon as a service has a
+ * login, unless `--user` takes its place on both sides.
+ * @param {Plan | undefined} plan @param {Flags} flags @param {boolean} hasListeners of `--listener`
+ */
+export function separatesKafka(plan, { users }, hasListeners) {
+  if (plan?.kafkaHasLogin) return !users || plan.queueServices.length > 0
+  return Boolean(plan?.queueServices.some(({ login }) => login)) && (!users || hasListeners)
+}
+
+/**
+ * All queue services are one server, so one of them guards it: the first with a login. The ports of flags get that login
+ * too, and the services with another login, or none, stay closed.
+ * @param {Plan | undefined} plan @param {Flags} flags
+ */
+export function queueAccess(plan, flags) {
+  const services = plan?.queueServices ?? []
+  const guard =
+    services.find(({ login, doubts }) => login && doubts.length === 0) ?? services.find(({ login }) => login)
+
+  /** @param {QueueService} service @returns {Unmet[]} */
+  function unmetOf({ login, doubts }) {
+    const cause = `it would share the queues of ${guard?.name}, whose logins differ`
+    if (doubts.length > 0) return [{ need: 'login', cause: doubts[0], flag: '--user' }]
+    return guard && login !== guard.login ? [{ need: 'separation', cause, flag: '--user' }] : []
+  }
+
+  const hasUnmet = services.some((service) => unmetOf(service).length > 0)
+  const users = plan?.queuesTakeUsers || hasUnmet ? flags.users : undefined
+  // Whoever gets in at one of these ports can add a user for the others.
+  const isWeakened = hasUnmet && !users && Boolean(flags.insecure)
+  // If a Kafka listener of the file needs a certificate, the flag is meant for that one.
+  const isAllTls = !plan?.brokers.some(({ protocols }) => protocols.join().includes('SSL'))
+  return {
+    /** The others must not add their users to the server. */
+    started: services.filter((service) => users || isWeakened || unmetOf(service).length === 0),
+    /** @type {Realm | undefined} */
+    realm: guard && !isWeakened ? { name: guard.name, users: guard.users } : undefined,
+
+    /**
+     * @param {QueueService | undefined} service undefined for a port that only a flag asks for
+     * @param {import('./config/services/queue-service.js').FilePorts} ports
+     * @param {import('./ports/queues/queue-ports.js').PortName} kind
+     */
+    port(service, ports, kind) {
+      const owner = service ?? (flags.users ? undefined : guard)
+      const needs = (ports.unmet ?? []).filter(({ flag }) => !flag || !flags.tls)
+      const unmet = [...(owner && !users ? unmetOf(owner) : []), ...needs]
+      const takesTls = flags.tls && (!service || isAllTls || ports.unmet?.length)
+      const tls = takesTls ? { ...ports.tls, ...flags.tls } : ports.tls
+      const addresses = isWeakened || kind === 'management' ? [] : ports.addresses?.[kind]
+      const name = needs.length > 0 || !service ? `the ${kind} port of ${owner?.name}` : service.name
+      const access = accessTo({ name, login: Boolean(owner?.login), tls: Boolean(tls?.cert), addresses, unmet }, flags)
+      const hasPermissions = kind.startsWith('stomp') ? ports.stompDialect === 'rabbitmq' : kind !== 'openwire'
+      const anybody = isWeakened && hasPermissions ? { guest: 'guest' } : undefined
+      const given = service ? users : flags.users
+      return {
+        ...access,
+        hasPermissions,
+        tls: access.tls ? /** @type {Ports['tls']} */ (tls) : undefined,
+        users: given ?? (access.login ? owner?.users : anybody),
+        refusesGuest: access.login && !(hasPermissions && service?.admitsGuest),
+      }
+    },
+  }
+}
+
+/**
+ * The control port reaches all data, so a login there must be one of every service that asks for any.
+ * @param {Realm[]} ofFile @param {Flags} flags
+ * @returns {{ realms: Realm[], openRoutes: string[], advice: string, warning?: string }}
+ */
+export function controlAccess(ofFile, { users, insecure }) {
+  if (users) {
+    const advice = 'Log in as one of the users of --user, with basic authentication.'
+    return { realms: [{ name: '--user', users }], openRoutes: [], advice }
+  }
+  const who = ofFile.map((realm) => `${realm.users ? 'a user' : 'an administrator'} of ${realm.name}`).join(' and ')
+  const isHard = ofFile.length > 1 || ofFile.some((realm) => realm.users && Object.keys(realm.users).length === 0)
+  const help = 'Use --user to give it a login, or --insecure-ports to open it without one'
+  const state = insecure ? 'is open without a login' : `admits only a login that is ${who}. ${help}`
+  return {
+    realms: isHard && insecure ? [] : ofFile,
+    openRoutes: ['GET /ready', 'GET /health'],
+    advice: `Log in as ${who}, with basic authentication.${isHard ? ` ${help}.` : ''}`,
+    warning: isHard ? `the control port reaches the data of all services, and ${state}` : undefined,
+  }
 }

@@ -131,6 +131,7 @@ export class ClusterTab {
     const tab = /** @type {Api} */ (/** @type {unknown} */ (this))
     if (ownership instanceof Ownership) {
       ownership.loadQueues = async () => ({ module: link.module ?? (await importAmqp()), tab })
+      link.hideTopics = (streams) => ownership.command('hideQueueTopics', streams)
       link.admitPage = (page, port, gone) => ownership.admit(page, port, gone)
     }
     /** @type {import('../embed/types.js').ClusterLink['observe']} */

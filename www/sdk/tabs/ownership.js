@@ -662,7 +662,7 @@ export class Ownership {
   /**
    * Lets the owner carry out one of joined-cluster.js's COMMANDS. Throws if no tab is the owner.
    * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' |
-   *   'pause' | 'resume' | 'detach' | 'holdQueues' | 'faults' | 'resetUsers' | 'acceptLoss'} name
+   *   'pause' | 'resume' | 'detach' | 'holdQueues' | 'faults' | 'resetUsers' | 'acceptLoss' | 'hideQueueTopics'} name
    * @param {...any} args
    */
   command(name, ...args) {

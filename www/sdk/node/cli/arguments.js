@@ -22,8 +22,28 @@ export const FOR_QUEUES = /** @type {const} */ ({
   'openwire-port': { type: 'string' },
 })
 
+/** The longest time for which a slow start keeps its warnings back, in ms. */
+const HOLD_MS = 10000
+let release = () => {}
+
+/** Keeps the warnings back until `printWarnings`, so that the lines about the ports don't bury them. */
+export function holdWarnings() {
+  const { warn } = console
+  /** @type {unknown[][]} */ const held = []
+  console.warn = (...parts) => void held.push(parts)
+  release = () => {
+    console.warn = warn
+    for (const parts of held.splice(0)) warn(...parts)
+  }
+  setTimeout(release, HOLD_MS).unref()
+  process.on('exit', release)
+}
+
+export const printWarnings = () => release()
+
 /** Ends with a sentence about what is wrong. @param {string} sentence @param {number} code @returns {never} */
 export function refuse(sentence, code) {
+  printWarnings()
   console.error(`tabmq: ${sentence}`)
   process.exit(code)
 }
@@ -35,7 +55,7 @@ export const printable = (text) => text.replace(/\p{Cc}/gu, '\ufffd')
 const CLOSE_WAIT_MS = 5000
 
 /**
- * Ends the process with Ctrl-C, and when npx has been asked to end.
+ * Ends the process with Ctrl-C, when its terminal closes, and when npx has been asked to end.
  * @param {() => Promise<unknown> | undefined} [close] runs first
  */
 export function endWhenAsked(close) {
@@ -48,7 +68,7 @@ export function endWhenAsked(close) {
     await close?.()?.catch(() => {})
     process.exit()
   }
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, end)
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, end)
   watchNpx(end)
 }
 

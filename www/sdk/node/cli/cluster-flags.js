@@ -28,10 +28,12 @@ export const HELP = `A Kafka-compatible cluster on this machine. Without --data-
     --listener [NAME=]PROTOCOL:PORT[@HOST[:PORT]]
                        a listener of every broker, in place of --port and --advertise; can be repeated. PROTOCOL is
                        PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, and HOST is the address that its clients are given
-    --user NAME:PASSWORD
-                       all ports ask for a login, Kafka's with SASL PLAIN or SCRAM; can be repeated
+    --user NAME[:PASSWORD]
+                       all ports ask for a login, Kafka's with SASL PLAIN or SCRAM; can be repeated. Without PASSWORD, it is
+                       read from the environment variable TABMQ_PASSWORD
     --tls-cert FILE    all ports speak TLS, with this certificate (PEM)
     --tls-key FILE     and this key
+    --insecure-ports   opens the ports of --config-file whose login or TLS tabmq can't enforce, for this machine only
     --control-port P   an HTTP API for tests: reset, snapshots, crashes and errors on demand; only this machine reaches it
     --ui               serves a page with your app's traffic, and the cluster's topics and queues
     --load FILE        begins with the topics, groups and queues of a snapshot, or of a cluster that the page has exported
@@ -102,6 +104,7 @@ export const OPTIONS = /** @type {const} */ ({
   user: { type: 'string', multiple: true },
   'tls-cert': { type: 'string' },
   'tls-key': { type: 'string' },
+  'insecure-ports': { type: 'boolean' },
   'control-port': { type: 'string' },
   ui: { type: 'boolean' },
   load: { type: 'string' },
@@ -133,6 +136,7 @@ export const FOR_BROKERS = [
   'data-dir',
   'memory-bytes',
   'advertise',
+  'insecure-ports',
   'control-port',
   'ui',
   'load',

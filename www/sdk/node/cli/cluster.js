@@ -1,15 +1,18 @@
 // `npx tabmq` without a command: a cluster on this machine, until Ctrl-C.
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
-import { JOURNAL_TOPIC, NAMES_IN_FILES, isOfStorage, placeAt } from '../../base/index.js'
-import { FROM_COMMAND, hasLogin, hasTls } from '../ports/kafka/index.js'
+import { JOURNAL_TOPIC, NAMES_IN_FILES, QUEUE_LINK, isOfStorage, placeAt } from '../../base/index.js'
+import { controlAccess, queueAccess, separatesKafka } from '../access.js'
+import { FROM_COMMAND } from '../ports/kafka/index.js'
 import {
   endWhenAsked,
   flagOf,
+  holdWarnings,
   number,
   portOf,
   printable,
   printQueueUrls,
+  printWarnings,
   queueHint,
   queuePortsOf,
   read,
@@ -18,8 +21,8 @@ import {
 import { FOR_BROKERS, HELP, OPTIONS } from './cluster-flags.js'
 import { readPlan } from './config-files.js'
 import { JournalCommand } from './journal.js'
-import { hasPorts, queueServicesOf, withoutRunningServices } from './queue-services.js'
-import { deleteGuest, hasJournal, omitsGuest, readDefinitions, startQueues } from './queues.js'
+import { decidedPorts, hasPorts, portGroupsOf, withoutRunningServices } from './queue-services.js'
+import { hasJournal, readDefinitions, replacesGuest, startQueues } from './queues.js'
 import {
   configFlagsOf,
   listenersOf,
@@ -30,10 +33,11 @@ import {
   warnOfKeptTopics,
 } from './settings.js'
 import { kcatHint, securityHint } from './hints.js'
-import { listenerLines, serviceLines } from './summary.js'
+import { listenerLines, queueRow, rowAt, serviceLines, tableLines } from './summary.js'
 import { configNamed } from '../config/config-names.js'
 import { openControlPort } from './control/port.js'
 import { snapshotToLoad } from './snapshots.js'
+import { controlLogins } from './control/logins.js'
 import { controlRoutes } from './control/routes.js'
 import { isLoopback } from '../ports/hosts.js'
 import { saslOf } from './login-flags.js'
@@ -56,6 +60,9 @@ if (version) {
 }
 const needless = journal === undefined ? undefined : FOR_BROKERS.find((option) => option in values)
 if (needless) refuse(`--${needless}: can't be used with --journal, which starts no brokers`, 2)
+if (values['config-file']) holdWarnings()
+else if (values['insecure-ports'] && !values.config && !values['data-dir'])
+  console.warn('tabmq: --insecure-ports has no effect without --config-file')
 const configFlags = configFlagsOf(values)
 const security = securityOf(values)
 const listeners = listenersOf(values)
@@ -71,20 +78,21 @@ const controlPort =
 
 const snapshot = load === undefined ? null : await snapshotToLoad(load, 'data-dir' in values)
 
-const described = plan?.queueServices ?? []
+const flags = { ...security, host, insecure: values['insecure-ports'] }
+const access = queueAccess(plan, flags)
+const isSeparate = separatesKafka(wholePlan, flags, listeners !== undefined)
+const ofFlag = values.definitions === undefined ? [] : [readDefinitions(values.definitions)]
 const definitions = [
-  ...described.flatMap((service) => service.definitions.map((file) => ({ flag: '--config-file', ...file }))),
-  ...(values.definitions === undefined ? [] : [readDefinitions(values.definitions)]),
+  ...access.started.flatMap((service) => service.definitions.map((file) => ({ flag: '--config-file', ...file }))),
+  ...ofFlag,
 ]
+const hasLocalGuest = !isLoopback(host) && !security.users && replacesGuest(ofFlag)
 if ((values.definitions !== undefined || journal !== undefined) && !describes(plan, 'amqp'))
   queuePorts.amqpPort ??= AMQP_PORT
 if (values.origin && queuePorts.stompWsPort === undefined && !describes(plan, 'stompWs'))
   console.warn('tabmq: --origin has no effect without --stomp-ws-port')
-const { own, services } = queueServicesOf(
-  plan,
-  { ...queuePorts, ...security },
-  { ...binding, movesKafka: port !== undefined || listeners !== undefined },
-)
+const groups = portGroupsOf(plan, queuePorts, { ...binding, movesKafka: port !== undefined || listeners !== undefined })
+const decided = decidedPorts(groups, access, hasLocalGuest)
 
 /** Closes the queue server's connections with a reason, and commits their acks. @type {(() => Promise<unknown>) | undefined} */
 let closeQueues
@@ -92,6 +100,7 @@ endWhenAsked(() => closeQueues?.())
 try {
   await (journal === undefined ? runCluster() : runOnJournal(journal))
 } catch (error) {
+  if (error.exitCode) refuse(error.message, error.exitCode)
   const [, stored] = /^brokers: cluster '.*' has (\d+)/.exec(error.message) ?? []
   if (stored)
     refuse(
@@ -117,15 +126,20 @@ try {
 function originOf({ option, service, port: failed }) {
   const flag = listeners && !option ? '--listener' : flagOf(option)
   const broker = plan?.brokers.find(({ published }) => [...(published?.values() ?? [])].includes(failed))
-  const name = service === undefined ? !option && broker?.name : services[service].name
+  const name = service === undefined ? !option && broker?.name : decided[service].group.of?.name
   return name && !(flag.slice(2) in values)
     ? `${flag}; it is a port of ${printable(name)}, whose container may still run`
     : flag
 }
 
-/** Opens the ports for Kafka's clients, unless a compose file has only other brokers. @param {import('../../index.js').Cluster} cluster */
-async function listen(cluster) {
-  const isAskedFor = ['brokers', 'port', 'listener', 'advertise', 'topic'].some((option) => option in values)
+/**
+ * Opens the ports for Kafka's clients, unless a compose file has only other brokers.
+ * @param {import('../../index.js').Cluster} cluster @param {(row: import('./summary.js').Row) => void} report
+ */
+async function listen(cluster, report) {
+  // `--port 0` only asks for free ports. Setups without a login have always got a Kafka port with it.
+  const asking = ['brokers', 'listener', 'advertise', 'topic', ...(isSeparate && binding.freePorts ? [] : ['port'])]
+  const isAskedFor = asking.some((option) => option in values)
   if (plan?.brokers.length === 0 && !isAskedFor) return undefined
   const advertise = values.advertise?.flatMap((list) => list.split(','))
   const addresses = await cluster.listen({
@@ -136,7 +150,13 @@ async function listen(cluster) {
     users: security.users ?? plan?.users,
     tls: security.tls ?? plan?.tls,
     ...{
-      [FROM_COMMAND]: { services: plan?.brokers, usersAreFromFiles: !security.users, tlsIsFromFiles: !security.tls },
+      [FROM_COMMAND]: {
+        services: plan?.brokers,
+        usersAreFromFiles: !security.users,
+        tlsIsFromFiles: !security.tls,
+        insecure: flags.insecure,
+        report,
+      },
     },
   })
   const { protocols = {} } = addresses
@@ -169,17 +189,33 @@ async function runCluster() {
   const loaded =
     snapshot &&
     (await snapshot.restore(cluster, { onProgress: ({ topic }) => loadedTopics.add(topic) }).catch(unlessLoaded))
-  const addresses = await listen(cluster)
-  const hasQueues = [own, ...services].some((ports) => hasPorts(ports))
-  const isWithoutGuest = omitsGuest(described, definitions)
-  const keepsUsers = isWithoutGuest && (await hasJournal(cluster))
-  const queues = hasQueues ? await startQueues(cluster, definitions) : undefined
-  const afterReset = async () => queues && isWithoutGuest && deleteGuest(queues)
-  if (!keepsUsers) await afterReset()
+  /** @type {import('../../amqp/messages.js').Link} */ const link = Object(cluster)[QUEUE_LINK]
+  link.isSeparate = isSeparate
+  if (isSeparate || hasLocalGuest) link.hideTopics?.([])
+  const hasQueues = decided.some(({ isOpen }) => isOpen) || (decided.length > 0 && (await hasJournal(cluster)))
+  // Before Kafka's ports open, because the queue server names further topics to hide.
+  const { queues, afterReset } = hasQueues
+    ? await startQueues(cluster, definitions, { services: access.started, folder: values['data-dir'] })
+    : { queues: undefined, afterReset: async () => {} }
+  /** @type {import('./summary.js').Row[]} */ const rows = []
+  const addresses = await listen(cluster, (row) =>
+    rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL' }),
+  )
+  const guardsKafka = plan?.kafkaHasLogin && rows.every((row) => !row.isOpen || row.login || row.clientCertificate)
+  // The inspector shows Kafka's topics to RabbitMQ's administrators.
   const { urls, services: opened } = queues
-    ? await serveQueues(queues, inspectorLinkOf(cluster))
+    ? await serveQueues(queues, isSeparate && guardsKafka ? undefined : inspectorLinkOf(cluster))
     : { urls: {}, services: [] }
-  const ofServices = services.map(({ name }, at) => ({ name, urls: opened[at] }))
+  rows.push(...decided.map((one, at) => queueRow(one, Object.values(opened[at] ?? {})[0])))
+  const ofServices = groups.flatMap((group) => {
+    const own = opened.filter((_, at) => decided[at].group === group && decided[at].isOpen)
+    return group.of && own.length > 0 ? { name: group.of.name, urls: Object.assign({}, ...own) } : []
+  })
+  warnOfQueuePorts()
+  if (!rows.some(({ isOpen }) => isOpen)) refuse('no port is open for clients', 2)
+  const kafkaRealm = guardsKafka ? { name: plan.brokers[0].name ?? 'Kafka', users: plan.users ?? {} } : []
+  const control = controlAccess([kafkaRealm, access.realm ?? []].flat(), flags)
+  if (controlPort !== null && control.warning) console.warn(`tabmq: ${printable(control.warning)}`)
   cluster.on('event', (event) => {
     // The package itself warns of storage.
     if (event.type === 'workerState' && event.facts.state === 'crashed' && !isOfStorage(event.facts.coded))
@@ -192,7 +228,8 @@ async function runCluster() {
           controlRoutes(cluster, { addresses, urls, services: ofServices, snapshot, queues, afterReset }),
           {
             port: controlPort,
-            ...security,
+            tls: security.tls,
+            admit: controlLogins(control, queues),
           },
         ).catch((error) => Promise.reject(Object.assign(error, { option: 'controlPort' })))
   addresses?.forEach((address, at) => console.log(`broker ${at + 1} is at ${address}`))
@@ -205,19 +242,38 @@ async function runCluster() {
     console.log(
       `loaded the durable queues and their persistent messages${hasQueues ? '' : ' (to reach them, add --amqp-port 5672)'}`,
     )
-  if (ui) console.log(`the page is at ${await cluster.ui()}`)
+  const pageUrl = ui && (await cluster.ui())
+  if (pageUrl) console.log(`the page is at ${pageUrl}`)
   for (const line of plan ? serviceLines(plan, ofServices) : []) console.log(line)
   const kcat = kcatHint(addresses, cluster.settings?.config ?? {}, topics)
-  const forQueues = [own, ...services].filter((ports) => hasPorts(ports))
-  const forKafka = Object.values(addresses?.protocols ?? {}).map((one) => ({ tls: hasTls(one), users: hasLogin(one) }))
-  const open = [...forKafka, ...forQueues]
+  const open = rows.filter(({ isOpen }) => isOpen).map(({ tls, login }) => ({ tls, users: login && login !== 'guest' }))
+  if (controlUrl) rows.push(rowAt('control', controlUrl, control.realms.length > 0 && 'password'))
+  if (pageUrl) rows.push(rowAt('page', pageUrl, 'token in its address'))
+  if (plan || securityHint(open) || !isLoopback(host)) console.log(tableLines(rows).join('\n'))
+  printWarnings()
   if (security.users && !open.some(({ users }) => users))
     console.warn('tabmq: clients need no login in spite of --user, because no listener has SASL')
   if (security.tls && !open.some(({ tls }) => tls))
     console.warn('tabmq: clients need no TLS in spite of --tls-cert, because no listener has SSL')
   // Their commands log in as guest, without TLS.
-  const toTry = securityHint(forQueues) || isWithoutGuest ? '' : queueHint(urls)
+  const toTry = decided.some(({ options }) => options.users || options.refusesGuest || options.tls)
+    ? ''
+    : queueHint(urls)
   console.log(`ready\n\n${toTry}${kcat}${securityHint(open)}Ctrl-C ends the cluster.`)
+}
+
+function warnOfQueuePorts() {
+  for (const warning of new Set(decided.flatMap((one) => one.warning ?? [])))
+    console.warn(`tabmq: ${printable(warning)}`)
+  for (const { kind, isOpen, options } of decided)
+    if (isOpen && options.refusesGuest && !options.users && access.realm && hasPorts(queuePorts, [kind]))
+      console.warn(
+        `tabmq: ${flagOf(`${kind}Port`)} refuses guest, because it serves the queues of ${printable(access.realm.name)}. Log in as one of its users`,
+      )
+  if (access.started.length > 1)
+    console.warn(
+      `tabmq: ${printable(access.started.map(({ name }) => name).join(', '))} are one server here, so they share their queues`,
+    )
 }
 
 /** A data folder has the snapshot's topics from its first start. @param {unknown} error */
@@ -234,7 +290,7 @@ async function runOnJournal(journal) {
   if (!journal.split(',').every((address) => placeAt(address.trim())))
     refuse('--journal: must be the address of a Kafka broker, such as localhost:9092. See npx tabmq --help', 2)
   const withoutLogin = [
-    ...(own.stompDialect === 'rabbitmq' ? [] : ['stomp-port', 'stomp-ws-port']),
+    ...(queuePorts.stompDialect === 'rabbitmq' ? [] : ['stomp-port', 'stomp-ws-port']),
     'openwire-port',
   ].find((option) => option in values)
   if (withoutLogin && !security.users && !isLoopback(host))
@@ -252,7 +308,7 @@ async function runOnJournal(journal) {
     standby: values.standby ?? false,
     sessionTimeout,
     definitions: definitions[0],
-    ports: { host, origins: values.origin, ...own },
+    ports: { host, origins: values.origin, ...queuePorts, ...security },
     refusesGuest: !security.users && !isLoopback(host),
     hint: (urls) => securityHint([security]) || queueHint(urls),
   })
@@ -265,7 +321,11 @@ async function runOnJournal(journal) {
  * @param {import('../../amqp.js').Queues} queues @param {Parameters<typeof openQueuePorts>[2]} [inspector]
  */
 async function serveQueues(queues, inspector) {
-  const ports = await openQueuePorts(queues, { host, origins: values.origin, ...own, services }, inspector)
+  const ports = await openQueuePorts(
+    queues,
+    { host, origins: values.origin, services: decided.map(({ options }) => options) },
+    inspector,
+  )
   closeQueues = () => queues.close().finally(ports.close)
   return ports
 }

@@ -1,25 +1,26 @@
 // The ports of the queue server: those of a compose file's services, with the flags on top.
 import { createServer } from 'node:net'
 import { printable } from './arguments.js'
+import { accessTo } from '../access.js'
 import { bind } from '../ports/bind.js'
 import { MANAGEMENT_HOST } from '../ports/queues/management-port.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
 /** @typedef {import('../ports/queues/queue-ports.js').Service} Ports */
-/** @typedef {Ports & { name: string }} NamedPorts name: of the service */
+/** @typedef {import('../config/services/queue-service.js').FilePorts} FilePorts */
+/** @typedef {FilePorts & { of?: import('../access.js').QueueService }} Group of: undefined for ports that only flags ask for */
 
 /**
  * A flag for a port moves the first such port of the file, or else adds it to the first service that could have it.
  * @param {import('../config/plan.js').Plan | undefined} plan
  * @param {Ports} flags
  * @param {{ freePorts: boolean, movesKafka: boolean }} options freePorts: with `--port 0`. movesKafka: with any `--port`
- * @returns {{ own: Ports, services: NamedPorts[] }} own: the ports that belong to no service
+ * @returns {Group[]} the first has the ports that belong to no service
  */
-export function queueServicesOf(plan, flags, { freePorts, movesKafka }) {
-  const { users, tls, stompDialect, ...numbers } = flags
-  /** @type {Ports} */ const own = { users, tls, stompDialect }
-  /** @type {NamedPorts[]} */
-  const services = (plan?.queueServices ?? []).flatMap(({ name, ports }) => ports.map((some) => ({ ...some, name })))
+export function portGroupsOf(plan, flags, { freePorts, movesKafka }) {
+  const { stompDialect, ...numbers } = flags
+  /** @type {Group} */ const own = { stompDialect }
+  const services = (plan?.queueServices ?? []).flatMap((of) => of.ports.map((some) => ({ ...some, of })))
   const ofKafka = (movesKafka ? [] : (plan?.brokers ?? [])).flatMap(({ published }) => [...(published?.values() ?? [])])
   const taken = new Set([...Object.values(numbers), ...ofKafka])
   for (const kind of PORT_NAMES) {
@@ -32,20 +33,29 @@ export function queueServicesOf(plan, flags, { freePorts, movesKafka }) {
     for (const service of having.filter((one) => one !== flagged)) {
       const port = Number(service[option])
       if (port && !freePorts && taken.has(port))
-        console.warn(`tabmq: ${printable(service.name)} gets a free port, because ${port} is given twice`)
+        console.warn(`tabmq: ${printable(service.of.name)} gets a free port, because ${port} is given twice`)
       if (freePorts || taken.has(port)) service[option] = 0
       taken.add(port)
     }
   }
-  // If a Kafka listener of the file needs a certificate, the flag is meant for that one.
-  const protocols = String(plan?.brokers.map((broker) => broker.protocols))
-  const given = {
-    ...(plan?.queuesTakeUsers && { users }),
-    ...(tls && !protocols.includes('SSL') && { tls }),
-    ...(stompDialect && { stompDialect }),
-  }
-  return { own, services: services.map((service) => ({ ...service, ...given })) }
+  return [own, ...services.map((service) => ({ ...service, ...(stompDialect && { stompDialect }) }))]
 }
+
+/**
+ * Each port with what `access` decides for it. `options` is for `openQueuePorts`.
+ * @param {Group[]} groups @param {ReturnType<typeof import('../access.js').queueAccess>} access
+ * @param {boolean} hasLocalGuest true if guest, and any other client without a password, must come through loopback
+ */
+export const decidedPorts = (groups, access, hasLocalGuest) =>
+  groups.flatMap((group) =>
+    PORT_NAMES.filter((kind) => hasPorts(group, [kind])).map((kind) => {
+      const { isOpen, warning, hasPermissions, host, tls, users, refusesGuest } = access.port(group.of, group, kind)
+      /** @type {Ports} */ const options = { host, tls, users, refusesGuest, stompDialect: group.stompDialect }
+      options.hasLocalGuest = hasLocalGuest && !users && !refusesGuest
+      if (isOpen) options[`${kind}Port`] = group[`${kind}Port`]
+      return { group, kind, isOpen, warning, hasPermissions, options }
+    }),
+  )
 
 /**
  * Skips the services that have a port in use, so that tabmq can replace a file's Kafka while its other brokers run in
@@ -66,14 +76,18 @@ export async function withoutRunningServices(plan, flags, { freePorts, host }) {
   return { ...plan, queueServices, skipped }
 }
 
-/** @param {Ports[]} ports @param {typeof PORT_NAMES} kinds @param {string} host */
+/** @param {FilePorts[]} ports @param {typeof PORT_NAMES} kinds @param {string} host */
 async function portInUse(ports, kinds, host) {
-  for (const [kind, port] of ports.flatMap((some) =>
-    kinds.map((name) => /** @type {const} */ ([name, some[`${name}Port`]])),
+  for (const [kind, port, addresses] of ports.flatMap((some) =>
+    kinds.map((name) => /** @type {const} */ ([name, some[`${name}Port`], some.addresses?.[name]])),
   )) {
     if (!port) continue
     const server = createServer((socket) => socket.destroy())
-    const error = await bind(server, kind === 'management' ? MANAGEMENT_HOST : host, port).then(
+    const error = await bind(
+      server,
+      kind === 'management' ? MANAGEMENT_HOST : accessTo({ name: kind, addresses }, { host }).host,
+      port,
+    ).then(
       () => null,
       (error) => error,
     )
@@ -83,5 +97,5 @@ async function portInUse(ports, kinds, host) {
   return undefined
 }
 
-/** True if one of these ports is asked for. @param {Ports} ports */
+/** True if one of these ports is asked for. @param {import('../ports/queues/queue-ports.js').PortNumbers} ports */
 export const hasPorts = (ports, kinds = PORT_NAMES) => kinds.some((kind) => ports[`${kind}Port`] !== undefined)

@@ -1,10 +1,15 @@
 // The queue server of `npx tabmq` on the command's own cluster.
-import { readFileSync } from 'node:fs'
 import { DEFINE_QUEUES, JOURNAL_TOPIC } from '../../base/index.js'
 import { importAmqp } from '../../platform/index.js'
 import { refuse } from './arguments.js'
+import { keepChangedUsers } from './file-users.js'
 import { jsonText } from '../config/json-text.js'
-import { needsUser } from '../config/services/rabbitmq-definitions.js'
+import { needsUser, usersIn } from '../config/services/rabbitmq-definitions.js'
+import { isUsualGuest } from '../config/services/rabbitmq-users.js'
+import { readLimited } from '../config/text-files.js'
+
+/** The largest request that the queue server takes. */
+const DEFINITIONS_BYTES_MAX = 32 << 20
 
 /** @typedef {import('../../amqp.js').Queues} Queues */
 /** @typedef {{ flag: string } & import('../config/services/queue-service.js').Definitions} Definitions flag: that led to the file */
@@ -12,35 +17,49 @@ import { needsUser } from '../config/services/rabbitmq-definitions.js'
 /** Reads the file of `--definitions`, or ends the process. @param {string} path @returns {Definitions} */
 export function readDefinitions(path) {
   try {
-    return { flag: '--definitions', path, text: jsonText(readFileSync(path)) }
+    return { flag: '--definitions', path, text: jsonText(readLimited(path, DEFINITIONS_BYTES_MAX)) }
   } catch (error) {
-    refuse(`--definitions: ${error.code ? '' : `${path}: `}${error.message}`, 2)
+    refuse(`--definitions: ${error.message.includes(path) ? '' : `${path}: `}${error.message}`, 2)
   }
 }
 
 /**
- * Starts the queue server, and loads the definitions. The process ends if they are wrong.
+ * Starts the queue server, and loads the definitions. If they are wrong, it rejects with an `exitCode`.
  * @param {import('../../index.js').Cluster} cluster @param {Definitions[]} definitions
+ * @param {{ services: import('../access.js').QueueService[], folder?: string }} file services: that start
  */
-export async function startQueues(cluster, definitions) {
+export async function startQueues(cluster, definitions, { services, folder }) {
+  const isNew = services.length > 0 && !(await hasJournal(cluster))
   const queues = await (await importAmqp()).openQueues(cluster)
   queues.on('state', ({ state, reason }) => {
     // A cluster goes on for Kafka's clients.
     if (state === 'failed') console.error(`tabmq: the queue server has failed: ${reason}`)
   })
-  for (const file of definitions) await load(queues, file)
-  return queues
+  const putBack = await keepChangedUsers(
+    queues,
+    services.flatMap(({ created = [] }) => created),
+    folder,
+    isNew,
+  )
+  try {
+    for (const file of definitions) await load(queues, file)
+  } finally {
+    await putBack()
+  }
+  const afterReset = async () => omitsGuest(services, definitions) && queues.api('DELETE', '/api/users/guest')
+  if (isNew) await afterReset()
+  return { queues, afterReset }
 }
 
 /** @param {Queues} queues @param {Definitions} definitions */
 async function load(queues, { flag, path, text, ignore }) {
+  /** @param {unknown} reason @param {number} exitCode */
+  const failure = (reason, exitCode) => Object.assign(new Error(`${flag}: ${path}: ${reason}`), { exitCode })
   const inner = /** @type {import('../../amqp/queues.js').Queues} */ (/** @type {unknown} */ (queues))
-  const { status, body } = await inner[DEFINE_QUEUES](text).catch((error) =>
-    refuse(`${flag}: ${path}: ${error.message}`, 2),
-  )
+  const { status, body } = await inner[DEFINE_QUEUES](text).catch((error) => Promise.reject(failure(error.message, 2)))
   const { reason, ignored = [] } = /** @type {{ reason?: string, ignored?: string[] }} */ (JSON.parse(body || '{}'))
   if (status === 400 && ignore) return ignore(String(reason))
-  if (status >= 300) refuse(`${flag}: ${path}: ${reason}`, status === 400 ? 2 : 1)
+  if (status >= 300) throw failure(reason, status === 400 ? 2 : 1)
   if (ignore && ignored.length > 0) return ignore(ignored.join('; '))
   for (const sentence of ignored) console.error(`tabmq: warning: ${path}: ignored ${sentence}`)
 }
@@ -49,9 +68,9 @@ async function load(queues, { flag, path, text, ignore }) {
  * True if a new server must not have guest, which RabbitMQ creates only as its default user.
  * @param {import('../config/services/queue-service.js').QueueService[]} services @param {Definitions[]} definitions
  */
-export const omitsGuest = (services, definitions) =>
-  services.some(({ hasGuest }) => hasGuest === false) &&
-  !services.some(({ hasGuest }) => hasGuest) &&
+const omitsGuest = (services, definitions) =>
+  services.some(({ admitsGuest }) => admitsGuest === false) &&
+  !services.some(({ admitsGuest }) => admitsGuest) &&
   !definitions.some(({ text }) => needsUser(text, 'guest'))
 
 /** True if a queue server has run on the cluster, or a snapshot has brought its data. @param {import('../../index.js').Cluster} cluster */
@@ -61,5 +80,8 @@ export async function hasJournal(cluster) {
   return topics.some(({ name }) => name === JOURNAL_TOPIC)
 }
 
-/** @param {Queues} queues */
-export const deleteGuest = (queues) => queues.api('DELETE', '/api/users/guest')
+/** True if they have users, and guest is none of them. @param {Definitions[]} definitions */
+export function replacesGuest(definitions) {
+  const users = usersIn(definitions)
+  return users.length > 0 && !users.some(isUsualGuest)
+}

@@ -1,8 +1,8 @@
 // The flags of `npx tabmq` that name files, configs and users. A wrong one ends the process.
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { refuse } from './arguments.js'
 import { configNamed } from '../config/config-names.js'
-import { FILE_BYTES_MAX } from '../config/text-files.js'
+import { FILE_BYTES_MAX, readLimited } from '../config/text-files.js'
 
 /** @typedef {import('../../index.js').TopicSpec} TopicSpec */
 
@@ -16,7 +16,7 @@ export function contentsOf(flag, path, bytesMax = FILE_BYTES_MAX) {
     const stats = statSync(path)
     if (stats.isCharacterDevice()) throw new Error(`${path} is no file`)
     if (stats.size > bytesMax) throw new Error(`${path} has more than ${bytesMax} bytes`)
-    return readFileSync(path)
+    return readLimited(path, bytesMax)
   } catch (error) {
     refuse(`${flag}: ${error.message}`, 2)
   }
@@ -135,7 +135,12 @@ export function warnOfFewBrokers(cluster) {
 /** The options `users` and `tls`. @param {{ user?: string[], 'tls-cert'?: string, 'tls-key'?: string }} flags */
 export function securityOf({ user, 'tls-cert': cert, 'tls-key': key }) {
   if ((cert === undefined) !== (key === undefined)) refuse('--tls-cert and --tls-key: give both, or neither', 2)
-  const pairs = user?.map((pair) => /^([^:]+):(.+)$/s.exec(pair)?.slice(1) ?? refuse('--user needs NAME:PASSWORD', 2))
+  const pairs = user?.map((text) => {
+    const [, name, password = process.env.TABMQ_PASSWORD] = /^([^:]+)(?::(.+))?$/s.exec(text) ?? []
+    return name && password
+      ? [name, password]
+      : refuse('--user needs NAME:PASSWORD, or NAME with the password in TABMQ_PASSWORD', 2)
+  })
   const users = pairs && Object.fromEntries(pairs)
   if (pairs && Object.keys(users).length < pairs.length) refuse('--user: a name is given twice', 2)
   if (cert === undefined || key === undefined) return { users }

@@ -1,8 +1,51 @@
 // What `npx tabmq` prints about its listeners, and about the services of a compose file.
+import { addressOf } from '../../base/index.js'
 import { printable } from './arguments.js'
 
 /** More names than these are only counted. */
 const NAMES_MAX = 20
+const LABELS = { amqp: 'AMQP', stomp: 'STOMP', stompWs: 'Web STOMP', openwire: 'OpenWire', management: 'management' }
+
+/**
+ * A line of the table. host: at which it listens. login: false for none.
+ * @typedef {{ name: string, isOpen: boolean, host: string, ports: number[], login: string | boolean, tls: boolean,
+ *   clientCertificate?: boolean }} Row
+ */
+
+/** @param {string} name @param {string | undefined} url undefined if it is closed @param {Row['login']} login @returns {Row} */
+export function rowAt(name, url, login, host = '127.0.0.1') {
+  const [, scheme = '', port] = /^(.*):\/\/[^/]*:(\d+)/.exec(url ?? '') ?? []
+  return { name, isOpen: url !== undefined, host, ports: [Number(port)], login, tls: /(ps|ss|ssl)$/.test(scheme) }
+}
+
+/** @param {ReturnType<typeof import('./queue-services.js').decidedPorts>[number]} port @param {string} [url] */
+export function queueRow({ group, kind, hasPermissions, options }, url) {
+  const open = hasPermissions && 'guest'
+  const login = (options.users ? options.users.guest !== 'guest' || !open : options.refusesGuest)
+    ? 'password'
+    : options.hasLocalGuest
+      ? `password, or ${open || 'none'} on loopback`
+      : open
+  const row = rowAt(`${group.of?.name ?? ''} ${LABELS[kind]}`.trim(), url, login, options.host)
+  return { ...row, clientCertificate: Boolean(options.tls?.ca) }
+}
+
+/** @param {Row[]} rows */
+export function tableLines(rows) {
+  const cells = rows.map(({ name, isOpen, host, ports: [first, ...others], login, tls, clientCertificate }) =>
+    isOpen
+      ? [
+          name,
+          [addressOf(host, first), ...others].join(),
+          String(login || 'none'),
+          clientCertificate ? 'with client certificates' : tls ? 'yes' : 'no',
+        ]
+      : [name, 'closed', '-', '-'],
+  )
+  const all = [['port', 'address', 'login', 'TLS'], ...cells]
+  const widths = all[0].map((_, at) => all.reduce((most, row) => Math.max(most, row[at].length), 0))
+  return all.map((row) => printable(`  ${row.map((cell, at) => cell.padEnd(widths[at])).join('  ')}`.trimEnd()))
+}
 
 /** @param {import('../../index.js').Addresses} addresses */
 export function listenerLines({ listeners = {}, protocols = {} }) {
@@ -20,14 +63,16 @@ export function serviceLines({ brokers, topics, queueServices, skipped }, queueP
     const renumbered = nodeId !== undefined && nodeId !== at + 1 ? ` (node id ${nodeId} in the file)` : ''
     return name ? `started ${name} as broker ${at + 1}${renumbered}` : []
   })
-  const queues = queueServices.map(({ name }) => {
+  const queues = queueServices.flatMap(({ name }) => {
     const urls = queuePorts.flatMap((ports) => (ports.name === name ? Object.values(ports.urls) : []))
-    return `started ${name} at ${urls.join(', ')}`
+    return urls.length > 0 ? `started ${name} at ${urls.join(', ')}` : []
   })
   const ports = [
-    ...brokers.map(({ name, otherPorts }) => ({
+    ...brokers.map(({ name, otherPorts, registryPorts }) => ({
       name,
-      skippedPorts: otherPorts.map((port) => pair(port, 'not a listener for clients')),
+      skippedPorts: otherPorts.map((port) =>
+        pair(port, registryPorts.includes(port) ? 'tabmq has no schema registry' : 'not a listener for clients'),
+      ),
     })),
     ...queueServices,
   ].flatMap(({ name, skippedPorts }) =>

@@ -1,5 +1,6 @@
 // An ActiveMQ Classic or Artemis service: its ports and its users.
-import { portsOf } from './queue-service.js'
+import { posix } from 'node:path'
+import { loginWith, noCertificate, portsOf } from './queue-service.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./queue-service.js').PortName} PortName */
@@ -15,7 +16,15 @@ const UNSUPPORTED = {
   8161: 'the web console is not supported; --ui shows the queues',
 }
 /** The schemes of activemq.xml. @type {Record<string, PortName>} */
-const SCHEMES = { tcp: 'openwire', nio: 'openwire', auto: 'openwire', stomp: 'stomp', ws: 'stompWs' }
+const SCHEMES = {
+  tcp: 'openwire',
+  nio: 'openwire',
+  ssl: 'openwire',
+  auto: 'openwire',
+  stomp: 'stomp',
+  ws: 'stompWs',
+  wss: 'stompWs',
+}
 /** The variables for a user and its password in the common images. */
 const LOGINS = [
   ['ACTIVEMQ_CONNECTION_USER', 'ACTIVEMQ_CONNECTION_PASSWORD'],
@@ -25,44 +34,127 @@ const LOGINS = [
   ['AMQ_USER', 'AMQ_PASSWORD'],
 ]
 
+/** The files that decide who may log in. */
+const CONFIGS = /\/((activemq|broker)[\w-]*\.xml|login\.config|(artemis-)?users\.properties)$/
+/** Elements that change where messages go, or who may read them. */
+const IGNORED = [
+  'compositeQueue',
+  'compositeTopic',
+  'mirroredQueue',
+  'networkConnector',
+  'authorizationPlugin',
+  'divert',
+]
+
 /** @param {Service} service @param {boolean} isArtemis @returns {import('./queue-service.js').QueueService} */
 export function activemqService(service, isArtemis) {
-  const { name, env, files } = service
-  const path = files.targets
-    .flatMap((target) => [target, `${target}/activemq.xml`])
-    .find((one) => one.endsWith('/activemq.xml') && files.has(one))
-  const xml = (path && files.read(path)?.replace(/<!--.*?(-->|$)/gs, '')) || ''
+  const { name, files } = service
+  const paths = files.targets.flatMap((target) => [
+    target,
+    ...['.', 'conf', 'etc'].flatMap((folder) => files.filesIn(posix.join(target, folder))),
+  ])
+  const read = (/** @type {RegExp} */ pattern) =>
+    paths.flatMap((path) => (pattern.test(path) && files.read(path)) || [])
+  const xml = read(/\.xml$/)
+    .filter((text) => /<(\w+:)?(broker|core|transportConnector|authenticationUser)\b/.test(text))
+    .map((text) => text.replace(/<!--.*?(-->|$)/gs, '').replace(/<\w+:/g, '<'))
+    .join('\n')
 
-  /** @type {Map<number, PortName>} */ const served = new Map([[61616, 'openwire']])
-  served.set(61613, 'stomp').set(61614, 'stompWs')
-  for (const { uri = '' } of elementsIn(xml, 'transportConnector')) {
-    const [, scheme, port] = /^(\w+)(?:\+nio)?:\/\/[^:]*:(\d{1,5})\b/.exec(uri) ?? []
-    if (Object.hasOwn(SCHEMES, scheme)) served.set(Number(port), SCHEMES[scheme])
-  }
-  const { ports, skippedPorts, warnings } = portsOf(service, served, UNSUPPORTED, Object.values(SCHEMES))
+  const served = connectorsIn(xml)
+  const { ports, skippedPorts, warnings } = portsOf(service, served, UNSUPPORTED, [...served.keys()])
   if (isArtemis && ports.some(({ openwirePort }) => openwirePort !== undefined))
     warnings.push(
       `the main port of ${name} speaks only OpenWire here, so Artemis's Core and AMQP 1.0 clients can't use it`,
     )
+  const ignored = IGNORED.filter((tag) => elementsIn(xml, tag).length > 0)
+  if (ignored.length > 0)
+    warnings.push(`these elements in the XML of ${name} have no effect here: ${ignored.join(', ')}`)
 
+  const { users, doubt } = usersOf(service, xml, read)
+  const isMissing = (/** @type {string} */ path) =>
+    CONFIGS.test(path)
+      ? !files.has(path)
+      : path.endsWith('/conf') && files.locate(path).source && !files.filesIn(path)[0]
+  const missing = files.targets.filter(isMissing).map((path) => `its ${path} is not mounted from a file that exists`)
+  const doubts = [...service.doubts, ...missing, ...(doubt ? [doubt] : [])]
+  const login = users || doubts.length > 0 ? loginWith(Object.entries(users ?? {})) : undefined
+  return { name, ports, definitions: [], login, doubts, users, skippedPorts, warnings }
+}
+
+/** ActiveMQ's connectors, or Artemis's acceptors. @param {string} xml */
+function connectorsIn(xml) {
+  const uris = [
+    ...elementsIn(xml, 'transportConnector').map(({ uri = '' }) => uri),
+    ...[...xml.matchAll(/<acceptor\s[^<>]*>([^<]*)/g)].map(([, uri]) => uri.trim()),
+  ]
+  const hasTls = (/** @type {string} */ uri) => /^[\w+]*(ssl|wss)|sslEnabled=true/.test(uri)
+  // The usual ports must not offer a way around TLS.
+  const usual = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
+  /** @type {Map<number, import('./queue-service.js').Served>} */ const served = new Map()
+  for (const uri of [...usual, ...uris]) {
+    const [, scheme, address, port] = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(\d{1,5})\b/.exec(uri) ?? []
+    const [, protocols = 'OPENWIRE'] = /protocols=([\w,]+)/.exec(uri) ?? []
+    if (!Object.hasOwn(SCHEMES, scheme) || !/OPENWIRE|STOMP/.test(protocols)) continue
+    const unmet = [noCertificate("tabmq does not read ActiveMQ's keystores")]
+    if (/needClientAuth=true/.test(uri)) unmet.push({ need: 'login', cause: 'it asks for client certificates' })
+    const kind = protocols.includes('OPENWIRE') ? SCHEMES[scheme] : 'stomp'
+    served.set(Number(port), { kind, address, secure: hasTls(uri) ? { unmet } : undefined })
+  }
+  return served
+}
+
+/**
+ * Neither if anybody may connect.
+ * @param {Service} service @param {string} xml @param {(path: RegExp) => string[]} read
+ * @returns {{ users?: Record<string, string>, doubt?: string }}
+ */
+function usersOf({ env, files }, xml, read) {
+  const isOn = (/** @type {string} */ variable) => /^(true|yes)$/i.test(env.get(variable) ?? '')
+  if (['ANONYMOUS_LOGIN', 'DISABLE_SECURITY'].some(isOn) || /<security-enabled>\s*false/.test(xml)) return {}
+  if (/anonymousAccessAllowed=.true/.test(xml))
+    return xml.includes('<authorizationPlugin') ? { doubt: "tabmq can't limit what its anonymous clients do" } : {}
+
+  const [, plugin] = /<(\w+AuthenticationPlugin|authenticationUser|security-enabled)\b/.exec(xml) ?? []
+  const ofArtemis = read(/\/artemis-users\.properties$/)
+  const hasJaas = xml.includes('<jaasAuthenticationPlugin')
+  const modules =
+    hasJaas || !xml.includes('<broker')
+      ? read(/\/login\.config$/)
+          .join()
+          .match(/\b\w+LoginModule/g)
+      : []
+  const other =
+    /\b(jaas(Certificate|Dual)\w+|[sS]hiroPlugin)/.exec(xml)?.[0] ??
+    elementsIn(xml, 'bean').find((bean) => /auth|security/i.test(bean.class ?? ''))?.class ??
+    modules?.find((module) => !/^(Properties|Guest)/.test(module))
+  if (other) return { doubt: `tabmq has no ${other}` }
+
+  const valueOf = (/** @type {string} */ variable) =>
+    env.has(`${variable}_FILE`) ? (files.read(env.get(`${variable}_FILE`) ?? '')?.trim() ?? '') : env.get(variable)
+  const listed = [...ofArtemis, ...(hasJaas ? read(/\/users\.properties$/) : [])].join('\n')
   const logins = [
-    ...LOGINS.map((variables) => variables.map((variable) => env.get(variable))),
+    ...[...listed.matchAll(/^[ \t]*([\w.@-]+)[ \t]*[=:][ \t]*([^\\\r\n]*)$/gm)].map((found) => found.slice(1)),
+    ...LOGINS.map((variables) => variables.map(valueOf)),
     ...elementsIn(xml, 'authenticationUser').map(({ username, password }) => [username, password]),
   ]
-  // ActiveMQ fills in ${…} from files of the image.
-  const known = logins.filter((login) => login.every((text) => text && !text.includes('${')))
-  const isOpen =
-    known.length === 0 ||
-    ['ANONYMOUS_LOGIN', 'DISABLE_SECURITY'].some((variable) => env.get(variable) === 'true') ||
-    xml.includes('anonymousAccessAllowed="true"')
-  const users = isOpen ? undefined : Object.fromEntries(known)
-  return { name, ports: ports.map((some) => ({ ...some, users })), definitions: [], skippedPorts, warnings }
+  // ActiveMQ fills in ${…} from files of the image, and ENC(…) is encrypted or hashed.
+  const known = logins.filter((login) => login.every((text) => text && !/\$\{|^ENC\(/.test(text)))
+  if (known.length > 0) return { users: Object.fromEntries(known) }
+  const asking =
+    plugin ??
+    LOGINS.flat().find((variable) => valueOf(variable) !== undefined) ??
+    ['ACTIVEMQ_ENABLED_AUTH', 'AMQ_REQUIRE_LOGIN'].find(isOn) ??
+    (/--require-login/.test([...env.values()].join()) ? '--require-login' : ofArtemis[0] && 'artemis-users.properties')
+  return asking ? { doubt: `its ${asking} asks for a login, but tabmq finds no user with a readable password` } : {}
 }
 
 /** The attributes of each such element. @param {string} xml @param {string} tag @returns {Record<string, string | undefined>[]} */
 const elementsIn = (xml, tag) =>
-  [...xml.matchAll(new RegExp(`<${tag}(\\s[^<>]*)`, 'g'))].map(([, attributes]) =>
+  [...xml.matchAll(new RegExp(`<${tag}\\b([^<>]*)`, 'g'))].map(([, attributes]) =>
     Object.fromEntries(
-      [...attributes.matchAll(/\s(\w+)="([^"]*)"/g)].map(([, name, value]) => [name, value.replaceAll('&amp;', '&')]),
+      [...attributes.matchAll(/\s(\w+)\s*=\s*(["'])(.*?)\2/gs)].map(([, name, , value]) => [
+        name,
+        value.replaceAll('&amp;', '&'),
+      ]),
     ),
   )

@@ -1,7 +1,15 @@
-// What RabbitMQ and ActiveMQ services have in common: their ports.
+// What RabbitMQ and ActiveMQ services have in common: their ports and logins.
+import { isLoopback } from '../../ports/hosts.js'
 
 /** @typedef {import('../../ports/queues/queue-ports.js').PortName} PortName */
-/** @typedef {import('../../ports/queues/queue-ports.js').Service} Ports */
+/**
+ * Ports of different kinds with the same TLS. addresses: as in access.js.
+ * @typedef {import('../../ports/queues/queue-ports.js').PortNumbers & Tls & { stompDialect?: 'activemq' | 'rabbitmq',
+ *   addresses?: { [Kind in PortName]?: string[] } }} FilePorts
+ * @typedef {{ tls?: { cert?: string, key?: string, ca?: string }, unmet?: import('../../access.js').Unmet[] }} Tls
+ * @typedef {{ kind: PortName, address?: string, secure?: Tls }} Served address: at which it listens in the container
+ * @typedef {{ name: string, password: string, vhost?: string }} FileUser
+ */
 /**
  * ignore: of those that a command declares. A command that fails doesn't stop a broker, so this warns instead.
  * @typedef {{ path: string, text: string, ignore?: (why: string) => void }} Definitions
@@ -9,42 +17,60 @@
 /**
  * @typedef {Object} QueueService
  * @property {string} name
- * @property {Ports[]} ports the first has the service's main ports. Others have a second port of a kind, or TLS
+ * @property {FilePorts[]} ports the first has the service's main ports. Others have a second port of a kind, or TLS
  * @property {Definitions[]} definitions to load in this order
- * @property {boolean} [hasGuest] of a RabbitMQ service: false if it has another default user
+ * @property {string} [login] set if it keeps strangers out, and equal for services with the same users
+ * @property {string[]} doubts why tabmq can't check its logins
+ * @property {Record<string, string>} [users] of an ActiveMQ service. RabbitMQ's are in the definitions
+ * @property {FileUser[]} [created] the users that RabbitMQ would create once, and not at each start
+ * @property {boolean} [admitsGuest] of a RabbitMQ service: it has guest with the password guest
  * @property {[port: number, why: string][]} skippedPorts
  * @property {string[]} warnings
  */
 
+/** The `login` of a service with these users. @param {unknown[][]} users each with its password */
+export const loginWith = (users) => JSON.stringify(users.map((user) => JSON.stringify(user)).sort())
+
+/** @param {string} cause @returns {import('../../access.js').Unmet} */
+export const noCertificate = (cause) => ({ need: 'tls', cause, flag: '--tls-cert with --tls-key' })
+
 /**
- * The ports on this machine for the published ports of a service. One that publishes none gets its main port, or nothing
- * could reach it.
+ * The ports on this machine for the published ports of a service. One that publishes none gets its main port for this
+ * machine, or nothing could reach it.
  * @param {import('../compose/service.js').Service} service
- * @param {Map<number, PortName>} served by the container's port; the main one first
+ * @param {Map<number, Served>} served by the container's port; the main one first
  * @param {Record<number, string>} unsupported why, by the container's port
- * @param {PortName[]} onHostNetwork the ports that open there
+ * @param {number[]} onHostNetwork the ports that open there
  */
 export function portsOf(service, served, unsupported, onHostNetwork) {
-  const own = [...served].filter(([, kind]) => onHostNetwork.includes(kind))
-  const published = service.published() ?? new Map(own.map(([port]) => [port, [port]]))
-  /** @type {Pick<QueueService, 'ports' | 'skippedPorts' | 'warnings'>} */
-  const result = { ports: [], skippedPorts: [], warnings: [] }
-  for (const [inside, outside] of published) {
-    const kind = served.get(inside)
-    if (!kind) result.skippedPorts.push([outside[0] || inside, unsupported[inside] ?? 'tabmq has no such port'])
-    else
-      for (const port of new Set(outside)) {
-        const free = result.ports.find((ports) => ports[`${kind}Port`] === undefined)
-        if (free) free[`${kind}Port`] = port
-        else result.ports.push({ [`${kind}Port`]: port })
-      }
+  const published = service.published() ?? new Map(onHostNetwork.map((port) => [port, [port]]))
+  /** @type {FilePorts[][]} */ const [plain, secured] = [[], []]
+  /** @type {Pick<QueueService, 'skippedPorts' | 'warnings'>} */ const result = { skippedPorts: [], warnings: [] }
+
+  /** @param {Served} one @param {number} port @param {string[]} addresses */
+  function add({ kind, address = '', secure }, port, addresses) {
+    const free = secure ? undefined : plain.find((ports) => ports[`${kind}Port`] === undefined)
+    /** @type {FilePorts} */ const ports = free ?? { ...secure }
+    if (!free) (secure ? secured : plain).push(ports)
+    ports[`${kind}Port`] = port
+    ports.addresses = {
+      ...ports.addresses,
+      [kind]: isLoopback(address) || !service.published() ? [address] : addresses,
+    }
   }
-  const [[port, kind]] = served
-  if (!result.ports.some((ports) => Object.keys(ports).some((name) => name !== 'managementPort'))) {
-    result.ports[0] = { ...result.ports[0], [`${kind}Port`]: port }
+
+  for (const [inside, outside] of published) {
+    const one = served.get(inside)
+    if (!one) result.skippedPorts.push([outside[0] || inside, unsupported[inside] ?? 'tabmq has no such port'])
+    else for (const port of new Set(outside)) add(one, port, service.addressesOf(inside, port))
+  }
+  const forClients = [...served].filter(([, { kind }]) => kind !== 'management')
+  if (forClients.length > 0 && !forClients.some(([port]) => published.has(port))) {
+    const [[port, main]] = forClients
+    add(main, port, [])
     result.warnings.push(
       `${service.name} publishes no port for clients that tabmq serves, so it gets its own port ${port}`,
     )
   }
-  return result
+  return { ...result, ports: [...plain, ...secured] }
 }

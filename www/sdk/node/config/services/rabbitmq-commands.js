@@ -3,6 +3,7 @@ import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { changeOf } from './setup-commands.js'
 
 /** @typedef {Record<string, object[]>} Lists of definitions */
+/** @typedef {{ name: string, password: string, tags: string }} Account */
 
 export const ALL = { configure: '.*', write: '.*', read: '.*' }
 /** What `rabbitmqadmin declare` makes: the list of the definitions, and the fields. @type {Record<string, string[]>} */
@@ -26,15 +27,21 @@ function ctlArguments(words) {
   return isKnown ? rest.filter((word, at) => !word.startsWith('-') && !takesValue.test(rest[at - 1] ?? '')) : []
 }
 
-/** The users and virtual hosts that `rabbitmqctl` adds, and the commands that do so. @param {string[][]} commands */
-export function accountsOf(commands) {
-  /** @type {Map<string, { name: string, password: string, tags: string }>} */ const users = new Map()
+/**
+ * The users and virtual hosts that `rabbitmqctl` adds, and the commands that do so.
+ * @param {string[][]} commands @param {Account} [first] the default user, which they may change or delete
+ */
+export function accountsOf(commands, first) {
+  const initial = first && { ...first }
+  /** @type {Map<string, Account>} */ const users = new Map(initial && [[initial.name, initial]])
   /** @type {{ name: string }[]} */ const vhosts = []
-  /** @type {object[]} */ const permissions = []
+  /** @type {Record<string, string>[]} */ const permissions = []
   const used = commands.filter((words) => {
     const [action, name, ...rest] = ctlArguments(words)
     const user = users.get(name)
-    if (action === 'add_user' && rest[0]) users.set(name, { name, password: rest[0], tags: '' })
+    if (action === 'add_user' && rest[0]) users.set(name, user ?? { name, password: rest[0], tags: '' })
+    else if (action === 'change_password' && user && rest[0]) user.password = rest[0]
+    else if (action === 'delete_user' && user) users.delete(name)
     else if (action === 'add_vhost' && name) vhosts.push({ name })
     else if (action === 'set_user_tags' && user) user.tags = rest.join()
     else if (action === 'set_permissions' && rest.length >= 3 && user) {
@@ -44,7 +51,13 @@ export function accountsOf(commands) {
     } else return false
     return true
   })
-  return { lists: { users: [...users.values()], vhosts, permissions }, used }
+  const all = [...users.values()]
+  const lists = {
+    users: all.filter((user) => user !== initial),
+    vhosts,
+    permissions: permissions.filter(({ user }) => users.has(user)),
+  }
+  return { lists, used, defaultUser: all.find((user) => user === initial) }
 }
 
 /**

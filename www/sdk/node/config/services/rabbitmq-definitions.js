@@ -1,6 +1,6 @@
 // Fits the definitions of a RabbitMQ service to a server that is not in its container.
 
-/** @typedef {{ name?: unknown, user?: unknown, component?: unknown, value?: Record<string, unknown> }} Item */
+/** @typedef {{ [field: string]: unknown, value?: Record<string, unknown> }} Item */
 
 const URI = /^(amqps?:\/\/)(?:([^/?]*)@)?([^/?:@]+)(?::(\d+))?([/?].*)?$/is
 
@@ -25,12 +25,13 @@ export function jsonOf(definitions) {
 /** @param {Record<string, unknown> | undefined} definitions @param {string} list @returns {Item[]} */
 const itemsOf = (definitions, list) => (Array.isArray(definitions?.[list]) ? definitions[list].map(Object) : [])
 
-/** @param {string} text @param {string} user */
-export const definesUser = (text, user) => itemsOf(parsed(text), 'users').some(({ name }) => name === user)
+/** @param {{ text: string }[]} files */
+export const usersIn = (files) => files.flatMap(({ text }) => itemsOf(parsed(text), 'users'))
 
 /** True if they define the user, or give it a permission. @param {string} text @param {string} user */
 export const needsUser = (text, user) =>
-  definesUser(text, user) || itemsOf(parsed(text), 'permissions').some((item) => item.user === user)
+  usersIn([{ text }]).some(({ name }) => name === user) ||
+  itemsOf(parsed(text), 'permissions').some((item) => item.user === user)
 
 /**
  * Makes the shovels local that name the service itself, and removes what needs a default user who is not created.

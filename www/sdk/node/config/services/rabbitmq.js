@@ -1,10 +1,11 @@
 // A RabbitMQ service: its ports, its default user and virtual host, and its definitions.
-import { flagValues } from '../compose/shell.js'
+import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { pairIn } from './certificates.js'
-import { portsOf } from './queue-service.js'
+import { loginWith, noCertificate, portsOf } from './queue-service.js'
 import { ALL, accountsOf, declaredBy } from './rabbitmq-commands.js'
-import { missingFiles, rabbitmqSettings } from './rabbitmq-conf.js'
-import { definesUser, jsonOf, localDefinitions } from './rabbitmq-definitions.js'
+import { isHarmless, rabbitmqSettings } from './rabbitmq-conf.js'
+import { jsonOf, localDefinitions, usersIn } from './rabbitmq-definitions.js'
+import { isUsualGuest, loginDoubts } from './rabbitmq-users.js'
 import { changeOf } from './setup-commands.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -13,17 +14,22 @@ import { changeOf } from './setup-commands.js'
 const DEFINITIONS_BYTES_MAX = 10 << 20
 /** The keys of each port, its default, and whether it has TLS. @type {[PortName, RegExp, number, boolean][]} */
 const PORTS = [
-  ['amqp', /^listeners\.tcp\./, 5672, false],
+  ['amqp', /^listeners\.tcp\b/, 5672, false],
+  ['amqp', /^listeners\.ssl\b/, 5671, true],
   ['management', /^management\.(tcp|listener)\.port$/, 15672, false],
-  ['stomp', /^stomp\.listeners\.tcp\./, 61613, false],
-  ['stompWs', /^web_stomp\.(tcp\.)?port$/, 15674, false],
-  ['amqp', /^listeners\.ssl\./, 5671, true],
+  ['stomp', /^stomp\.listeners\.tcp\b/, 61613, false],
+  ['stompWs', /^web_stomp\.((tcp\.)?port|tcp\.listener)$/, 15674, false],
   ['management', /^management\.ssl\.port$/, 15671, true],
-  ['stomp', /^stomp\.listeners\.ssl\./, 61614, true],
+  ['stomp', /^stomp\.listeners\.ssl\b/, 61614, true],
   ['stompWs', /^web_stomp\.ssl\.port$/, 15673, true],
 ]
+/** Where a port has TLS options of its own. @type {Record<string, string[] | undefined>} */
+const TLS_PREFIXES = { management: ['management.ssl', 'management.listener.ssl_opts'], stompWs: ['web_stomp.ssl'] }
+/** The commands that can take a login away. */
+const REVOKES = /(delete|clear|change)[_ ](user|password|permission)|(user|permission)s? delete|\/api\/users/
 const DEFINITIONS_KEYS = ['load_definitions', 'management.load_definitions', 'definitions.local.path']
-const OTHER_KEYS = /^(default_(user|pass|vhost)|definitions\.import_backend|ssl_options\.(certfile|keyfile|password))$/
+const OTHER_KEYS =
+  /^(default_(user|pass|vhost)$|definitions\.import_backend|loopback_users)|\bssl\w*\.((ca)?certfile|keyfile|password|verify|fail_if_no_peer_cert)$/
 const [MQTT, NODES, STREAM] = [
   'MQTT is not supported',
   'tabmq runs no Erlang nodes',
@@ -54,81 +60,117 @@ const UNSUPPORTED = {
 export function rabbitmqService(service, context) {
   const { name, files } = service
   const settings = rabbitmqSettings(service)
-  const pem = ['certfile', 'keyfile'].map((key) => files.read(settings.get(`ssl_options.${key}`) ?? '/'))
-  const tls = pairIn(pem.join('\n'), settings.get('ssl_options.password'))
-  const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, tls)
-
+  const doubts = loginDoubts(service, settings)
   const mounted = definitionPaths(service, settings).flatMap((path) => {
     const text = files.read(path, DEFINITIONS_BYTES_MAX)
-    if (text === undefined) warnings.push(`the definitions ${path} of ${name} are not mounted from a file that exists`)
-    return text === undefined ? [] : { path: files.locate(path).source ?? path, text }
+    if (text === undefined) doubts.push(`its definitions ${path} are not mounted from a file that exists`)
+    const isAtBoot = !service.commands.flatMap(importedBy).includes(path)
+    return text === undefined ? [] : { path: files.locate(path).source ?? path, text, isAtBoot }
   })
   const [user, password] = ['default_user', 'default_pass'].map((key) => settings.get(key) || 'guest')
   const vhost = settings.get('default_vhost') || '/'
-  const isGuest = user === 'guest' && password === 'guest'
-  const isStored = isGuest || !context.hasUsers
+  const first = { name: user, password, tags: 'administrator' }
+  // Beside definitions, RabbitMQ creates no default user. One with a password of the file's own does no harm.
+  const isWellKnown = password === 'guest' || (user === 'user' && password === 'bitnami')
+  const isUnwanted =
+    isWellKnown && (doubts.length > 0 || usersIn(mounted.filter(({ isAtBoot }) => isAtBoot)).length > 0)
+  const isReplaced = context.hasUsers && !isUsualGuest(first)
+  const accounts = accountsOf(
+    context.senders.flatMap(({ commands }) => commands),
+    isUnwanted ? undefined : first,
+  )
+  const stored = isReplaced ? undefined : accounts.defaultUser
   // A data folder may have no guest, so a permission for it comes with the user.
-  const isAdded = isStored && !(isGuest && vhost === '/')
+  const added = stored && !(isUsualGuest(stored) && stored.tags === first.tags && vhost === '/') ? [stored] : []
   const own = {
-    users: isAdded ? [{ name: user, password, tags: 'administrator' }] : [],
+    users: added,
     vhosts: vhost === '/' ? [] : [{ name: vhost }],
-    permissions: isAdded ? [{ user, vhost, ...ALL }] : [],
+    permissions: added.map(() => ({ user, vhost, ...ALL })),
   }
   for (const words of service.commands) if (importedBy(words).length > 0) context.setup.mark(words)
-  const ofCommands = definitionsOfCommands(service, isStored ? user : undefined, context)
-  const isDefined = [...mounted, ...ofCommands].some(({ text }) => definesUser(text, user))
-  const fitting = { hosts: service.hosts, ports: amqpPorts, replaced: isStored || isDefined ? undefined : user }
+  const { ofCommands, unread } = definitionsOfCommands(service, accounts, stored?.name, context)
+  const defined = usersIn([...mounted, ...ofCommands])
+  const users = [
+    ...new Map([accounts.defaultUser ?? [], defined].flat().map((one) => [one.name, Object(one)])).values(),
+  ]
+  const guest = users.find(isUsualGuest)
+  const revoking = unread.find(
+    (words) => REVOKES.test(changeOf(words) ?? '') && users.some((one) => names(words, one.name)),
+  )
+  if (revoking) doubts.push(`tabmq can't apply its command ${changeOf(revoking)}`)
+
+  const isLocal = users.some((one) => settings.get(`loopback_users.${one.name}`) === 'true')
+  const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, isLocal)
+  if (isLocal) warnings.push(`${name} has loopback_users, so only this machine reaches its ports`)
+  const isDefined = defined.some((one) => one.name === user)
+  const fitting = { hosts: service.hosts, ports: amqpPorts, replaced: stored || isDefined ? undefined : user }
   const definitions = [...mounted, ...ofCommands].map((file) => ({
     ...file,
     text: localDefinitions(file.text, fitting),
   }))
-
-  warnings.push(...missingFiles(service))
-  if (user !== 'guest' && isStored && !isDefined && !settings.get('default_pass'))
+  if (user !== 'guest' && stored?.password === 'guest' && !isDefined && !settings.get('default_pass'))
     warnings.push(`${name} has no password for its default user, so the password is guest`)
+  if (context.hasUsers) warnings.push(...doubts.map((cause) => `${name} may lack users or settings, because ${cause}`))
 
   const isUsed = (/** @type {string} */ key) =>
     OTHER_KEYS.test(key) || DEFINITIONS_KEYS.includes(key) || PORTS.some(([, pattern]) => pattern.test(key))
-  const idle = [...settings.keys()].filter((key) => !isUsed(key))
+  const idle = [...settings.keys()].filter((key) => !isUsed(key) && !isHarmless(key))
   if (idle.length > 0) warnings.push(`these settings of ${name} have no effect here: ${idle.join(', ')}`)
-  // With `users`, a port refuses guest, which RabbitMQ would not have created.
-  const users = isGuest || isDefined || user.includes(':') ? undefined : { [user]: password }
+  const authorities = ports.flatMap(({ tls }) => tls?.ca ?? [])
+  const isOpen = doubts.length + authorities.length === 0 && /administrator/.test(jsonOf(guest?.tags) ?? '')
+  const secrets = users.map((one) =>
+    [one.name, one.password ?? one.password_hash].map((text) => typeof text === 'string' && text),
+  )
   return {
     name,
-    ports: ports.map((some) => ({ ...some, users, stompDialect: 'rabbitmq' })),
+    ports: ports.map((some) => ({ ...some, stompDialect: 'rabbitmq' })),
     definitions: [...asFile(name, own), ...definitions],
-    hasGuest: user === 'guest',
+    login: isOpen ? undefined : loginWith(secrets) + authorities.join(),
+    doubts,
+    created: [...(isDefined ? [] : added.map((one) => ({ ...one, vhost }))), ...accounts.lists.users],
+    admitsGuest: guest !== undefined,
     skippedPorts,
     warnings,
   }
 }
 
-/** @param {Service} service @param {Map<string, string>} settings @param {import('./certificates.js').Tls} [tls] */
-function rabbitmqPorts(service, settings, tls) {
-  /** @param {boolean} withTls */
-  const served = (withTls) =>
-    new Map(
-      PORTS.filter((row) => row[3] === withTls).flatMap(([kind, pattern, usual]) => {
-        const set = [...settings].flatMap(
-          ([key, value]) => (pattern.test(key) && Number(value.split(':').at(-1))) || [],
-        )
-        return (set.length > 0 ? set : [usual]).map((port) => /** @type {const} */ ([port, kind]))
-      }),
-    )
-  const secure = served(true)
-  const needsPem = [...secure.keys()].map((port) => [port, 'TLS needs ssl_options.certfile and keyfile'])
-  const result = portsOf(service, served(false), { ...UNSUPPORTED, ...Object.fromEntries(needsPem) }, [
-    'amqp',
-    'management',
-  ])
-  for (const [inside, kind] of tls ? secure : []) {
-    const [port] = service.published()?.get(inside) ?? []
-    if (port === undefined) continue
-    result.ports.push({ [`${kind}Port`]: port, tls })
-    result.skippedPorts = result.skippedPorts.filter(([skipped]) => skipped !== (port || inside))
+/** True if a command may be about this user. @param {string[]} words @param {unknown} user */
+const names = (words, user) =>
+  words.some(
+    (word, at) =>
+      !/^(-u|--user(name)?)$/.test(words[at - 1]) && (word.includes(UNKNOWN) || word.split(/[/=]/).at(-1) === user),
+  )
+
+/** @param {Service} service @param {Map<string, string>} settings @param {boolean} isLocal */
+function rabbitmqPorts(service, settings, isLocal) {
+  /** @type {Map<number, import('./queue-service.js').Served>} */ const served = new Map()
+  /** @type {number[]} */ const onHostNetwork = []
+  for (const [kind, pattern, usual, withTls] of PORTS) {
+    const set = [...settings].flatMap(([key, value]) => (pattern.test(key) ? value : []))
+    const hasTls = withTls || (kind === 'management' && settings.get('management.listener.ssl') === 'true')
+    const secure = hasTls ? tlsOf(service, settings, kind) : undefined
+    if (set.includes('none') || (set.length === 0 && served.has(usual))) continue
+    for (const value of set.length > 0 ? set : ['']) {
+      const [, address, port = usual] = /^(?:(.*):)?(\d+)$/.exec(value) ?? []
+      served.set(Number(port), { kind, address: isLocal ? 'localhost' : address, secure })
+      if (value || (!withTls && !kind.startsWith('stomp'))) onHostNetwork.push(Number(port))
+    }
   }
-  const amqpPorts = [...served(false), ...secure].flatMap(([port, kind]) => (kind === 'amqp' ? port : []))
-  return { ...result, amqpPorts }
+  const amqpPorts = [...served].flatMap(([port, { kind }]) => (kind === 'amqp' ? port : []))
+  return { ...portsOf(service, served, UNSUPPORTED, onHostNetwork), amqpPorts }
+}
+
+/** @param {Service} service @param {Map<string, string>} settings @param {PortName} kind @returns {import('./queue-service.js').Tls} */
+function tlsOf({ files }, settings, kind) {
+  const prefix = TLS_PREFIXES[kind]?.find((own) => settings.has(`${own}.certfile`)) ?? 'ssl_options'
+  const option = (/** @type {string} */ key) => settings.get(`${prefix}.${key}`)
+  const [cert, key, ca] = ['certfile', 'keyfile', 'cacertfile'].map((name) => files.read(option(name) ?? '/') ?? '')
+  const pair = pairIn(`${cert}\n${key}`, option('password'))
+  const unmet = pair ? [] : [noCertificate(`${prefix}.certfile and keyfile name no mounted certificate and key`)]
+  const checksClients = option('verify') === 'verify_peer' && option('fail_if_no_peer_cert') !== 'false'
+  if (checksClients && !ca.includes('-----BEGIN CERTIFICATE'))
+    unmet.push({ need: 'tls', cause: `${prefix}.cacertfile names no mounted certificate to check clients with` })
+  return { tls: { ...pair, ...(checksClients && { ca }) }, unmet }
 }
 
 /** @param {Service} service @param {Map<string, string>} settings */
@@ -156,11 +198,12 @@ function asFile(path, lists) {
 }
 
 /**
- * @param {Service} service @param {string | undefined} defaultUser @param {Context} context
- * @returns {import('./queue-service.js').Definitions[]}
+ * Returns also the commands that are not applied.
+ * @param {Service} service @param {ReturnType<typeof accountsOf>} accounts @param {string | undefined} defaultUser
+ * @param {Context} context
  */
-function definitionsOfCommands(service, defaultUser, { senders, setup, warn }) {
-  const accounts = accountsOf(senders.flatMap(({ commands }) => commands))
+function definitionsOfCommands(service, accounts, defaultUser, { senders, setup, warn }) {
+  const unread = senders.flatMap(({ inCases }) => inCases)
   const used = new Set(accounts.used)
   /** @param {Service} sender @param {string[]} words @param {string} why */
   function ignore(sender, words, why) {
@@ -175,6 +218,7 @@ function definitionsOfCommands(service, defaultUser, { senders, setup, warn }) {
     const text = path
       ? sender.files.read(path, DEFINITIONS_BYTES_MAX)
       : asFile('', declaredBy(words, defaultUser) ?? {})[0]?.text
+    if (text === undefined) unread.push(words)
     if (text === undefined) return []
     setup.mark(words)
     return { path: sender.name, text, ignore: (/** @type {string} */ why) => ignore(sender, words, why) }
@@ -182,5 +226,9 @@ function definitionsOfCommands(service, defaultUser, { senders, setup, warn }) {
   const ignoreAccounts = (/** @type {string} */ why) => {
     for (const { sender, words } of all) if (used.has(words)) ignore(sender, words, why)
   }
-  return [...asFile(service.name, accounts.lists).map((file) => ({ ...file, ignore: ignoreAccounts })), ...declared]
+  const ofCommands = [
+    ...asFile(service.name, accounts.lists).map((file) => ({ ...file, ignore: ignoreAccounts })),
+    ...declared,
+  ]
+  return { ofCommands, unread }
 }

@@ -30,7 +30,7 @@ const API_POINTER =
   'This is the RabbitMQ-compatible management API of tabmq. Begin with /api/overview. Unless you have set users, log in as guest with the password guest.'
 const INSPECTOR_POINTER = 'Open this address in a browser to inspect the queues.'
 const NO_INSPECTOR =
-  'The inspector needs brokers that run in this process. With tabmq attach, use the tab that runs the cluster. With --journal, there is only the API.'
+  'The inspector needs brokers that run in this process. With tabmq attach, use the tab that runs the cluster. With --journal, there is only the API. If the Kafka of a compose file has a login, use --ui.'
 /** What RabbitMQ serves beside its API, by the first part of the path. @type {Map<string, string>} */
 const NOT_SERVED = new Map([
   ['metrics', 'tabmq has no Prometheus plugin. Use an exporter that reads the management API.'],
@@ -187,7 +187,7 @@ function upgradingToWebSockets() {
 const refusal = (status, error, reason) => ({ status, body: JSON.stringify({ error, reason }) })
 
 /** The user and password of basic authentication; null without them. @param {string} header */
-function loginOf(header) {
+export function loginOf(header) {
   const [, encoded = ''] = /^basic +(\S+)$/i.exec(header) ?? []
   const [, user, password] = /^([^:]*):(.*)$/s.exec(Buffer.from(encoded, 'base64').toString()) ?? []
   return user === undefined ? null : { user, password }

@@ -25,7 +25,9 @@ const KINDS = /** @type {const} */ ({
  * @typedef {keyof typeof KINDS} PortName
  * @typedef {{ [Name in PortName as `${Name}Port`]?: number }} PortNumbers
  * @typedef {{ [Name in PortName as `${Name}Url`]?: string }} Urls
- * @typedef {PortNumbers & { stompDialect?: 'activemq' | 'rabbitmq' } & Parameters<typeof checkSecurity>[0]} Service
+ * @typedef {PortNumbers & { stompDialect?: 'activemq' | 'rabbitmq', host?: string, refusesGuest?: boolean,
+ *   hasLocalGuest?: boolean } & Parameters<typeof checkSecurity>[0]} Service refusesGuest: it admits only the stored
+ *   users, as with `users`. hasLocalGuest: the same, for the clients that don't come through loopback
  * @typedef {{ protocol: string, host: string, port: number, expires?: number }} Listener an open port. protocol: as
  *   RabbitMQ names it. expires: when its certificate does, in ms since the Unix epoch
  * @typedef {Object} QueuePorts
@@ -34,6 +36,9 @@ const KINDS = /** @type {const} */ ({
  * @property {() => Promise<unknown>} close resolves when all connections are closed
  */
 
+/** Matches the name of a connection, which ends with the address that the client has reached. */
+const AT_LOOPBACK = / -> (127\.0\.0\.1|\[::1]):\d+$/
+
 export const PORT_NAMES = /** @type {PortName[]} */ (Object.keys(KINDS))
 
 /**
@@ -41,7 +46,7 @@ export const PORT_NAMES = /** @type {PortName[]} */ (Object.keys(KINDS))
  * `service` if it belongs to one of `services`: the index.
  * @param {import('../../../net/queue-tunnel.js').QueueServer} server
  * @param {Service & { host: string, origins?: string[], services?: Service[] }} options host: that of all but the
- *   management API. services: further ports, which inherit only `host` and `origins`
+ *   management API. services: further ports, which inherit only `origins`, and `host` if they have none
  * @param {import('../page/inspector.js').InspectorLink} [inspector] if the brokers run in this process
  * @returns {Promise<QueuePorts>}
  */
@@ -51,7 +56,7 @@ export async function openQueuePorts(server, { host, origins = [], services = []
   const close = () => Promise.all(open.map((port) => port.close()))
 
   /** @param {PortName} name @param {Service} service @param {Security} security */
-  function create(name, { stompDialect }, security) {
+  function create(name, { stompDialect, hasLocalGuest }, security) {
     if (name === 'management')
       return new ManagementPort(
         security.guardApi((request) => server.request(request)),
@@ -60,7 +65,10 @@ export async function openQueuePorts(server, { host, origins = [], services = []
       )
     const stomp = stompDialect === 'rabbitmq' ? 'rabbitmq-stomp' : 'stomp'
     const protocol = name === 'stomp' || name === 'stompWs' ? stomp : name
-    const connect = (/** @type {string} */ client) => security.announceUsers(server.connect(client, protocol))
+    const connect = (/** @type {string} */ client) =>
+      (hasLocalGuest && !AT_LOOPBACK.test(client) ? new Security({ users: [] }) : security).announceUsers(
+        server.connect(client, protocol),
+      )
     return name === 'stompWs'
       ? new StompWsPort(connect, origins, security, stompDialect)
       : new ClientPort(connect, security)
@@ -73,7 +81,7 @@ export async function openQueuePorts(server, { host, origins = [], services = []
     const [at, bound] =
       port instanceof ManagementPort
         ? [MANAGEMENT_HOST, await port.open(number)]
-        : [host, await port.open(host, number)]
+        : [service.host ?? host, await port.open(service.host ?? host, number)]
     const { tls } = checkSecurity(service)
     const expires = tls && Date.parse(new X509Certificate(tls.cert).validTo)
     listeners.push({ protocol: KINDS[name].listener[service.tls ? 1 : 0], host: at, port: bound, expires })
@@ -83,7 +91,10 @@ export async function openQueuePorts(server, { host, origins = [], services = []
     return `${security.scheme(KINDS[name].scheme)}://${address}${path}`
   }
 
-  const all = [own, ...services].map((service) => ({ service, security: new Security(checkSecurity(service)) }))
+  const all = [own, ...services].map((service) => {
+    const { users = service.refusesGuest ? [] : undefined, tls } = checkSecurity(service)
+    return { service, security: new Security({ users, tls }) }
+  })
   /** @type {Urls[]} */ const opened = []
   for (const { service, security } of all) {
     /** @type {Urls} */ const urls = {}

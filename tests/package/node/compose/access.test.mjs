@@ -1,0 +1,365 @@
+// Who gets in at each port of a compose file, and whose data they reach.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import amqplib from 'amqplib'
+import { queueAccess } from '../../../../www/sdk/node/access.js'
+import { checkUnused } from '../../../../www/sdk/node/ports/bind.js'
+import { certificate } from '../../../support/certificates.mjs'
+import { defer, fetchRequest, kafkajs, sendTo, socketTo, tabmq, until } from '../../../support/node.mjs'
+import { test, testMore } from '../../../support/tiers.mjs'
+import { client, takenPort } from '../queue-tools.mjs'
+import { GETS_IN, call, start } from './access-tools.mjs'
+import { folderWith, kafka, withServices } from './tools.mjs'
+
+/** It stands for an address that other machines reach. Only Linux has it without a setup. */
+const OUTSIDE = '127.0.0.2'
+const [KAFKA, RABBIT, JMS, FLAG] = ['kim:k-secret', 'rob:r-secret', 'jo:j-secret', 'flo:f-secret']
+const GUEST = ['', 'guest:guest']
+const ANYBODY = [...GUEST, KAFKA, RABBIT, JMS, FLAG, 'kim:wrong', 'rob:wrong', 'jo:wrong', 'flo:wrong']
+
+const FILES = {
+  'users.json': {
+    users: [{ name: 'rob', password: 'r-secret', tags: 'administrator' }],
+    permissions: [{ user: 'rob', vhost: '/', configure: '.*', write: '.*', read: '.*' }],
+  },
+  'conf/activemq.xml': '<broker><plugins><jaasAuthenticationPlugin configuration="activemq"/></plugins></broker>',
+  'conf/users.properties': 'jo=j-secret\n',
+}
+const SASL = { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092', KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN' }
+const KIM = { ...SASL, KAFKA_SASL_JAAS_CONFIG: 'PlainLoginModule required user_kim="k-secret";' }
+const ROB = { RABBITMQ_DEFAULT_USER: 'rob', RABBITMQ_DEFAULT_PASS: 'r-secret' }
+const k = (environment = {}, ports = ['9092']) => kafka(environment, { ports })
+const mq = (environment = {}, more = {}) => ({
+  image: 'rabbitmq:4',
+  ports: ['5672', '15672', '61613', '15674'],
+  environment,
+  ...more,
+})
+const jms = (more = {}) => ({ image: 'apache/activemq-classic', ports: ['61616', '61613', '61614'], ...more })
+const DEFINED = { volumes: ['./users.json:/etc/rabbitmq/definitions.json'] }
+const UNREADABLE = { k: k(SASL), mq: mq({ RABBITMQ_DEFAULT_PASS_FILE: '/run/secrets/missing' }) }
+
+/**
+ * `admits`: the logins that get in, by the beginning of a port's name; null if it is closed. `local`: the ports that
+ * `--host` must not expose, besides those that it never does. `outside`: what differs with `--host`.
+ * @type {Record<string, { services?: object, flags?: string[], admits: Record<string, string[] | null>,
+ *   outside?: Record<string, string[]>, local?: RegExp, warns?: RegExp, isQuick?: boolean }>}
+ */
+const SETUPS = {
+  'no logins': {
+    services: { k: k(), mq: mq(), jms: jms() },
+    admits: { Kafka: [''], 'mq management': ['guest:guest'], mq: GUEST, jms: ANYBODY, control: ANYBODY },
+  },
+  "RabbitMQ's password beside open services": {
+    services: { k: k(), jms: jms(), mq: mq(ROB) },
+    admits: { Kafka: [''], mq: [RABBIT], jms: null, control: [RABBIT] },
+    warns: /jms stays closed, because it would share the queues of mq.*--user.*--insecure-ports/,
+    isQuick: true,
+  },
+  "SASL and RabbitMQ's definitions": {
+    services: { k: k(KIM), mq: mq({}, DEFINED) },
+    admits: { Kafka: [KAFKA], mq: [RABBIT], control: [] },
+    warns: /the control port .*--user/,
+    isQuick: true,
+  },
+  'only RabbitMQ, with the ports of flags': {
+    services: { mq: mq(ROB) },
+    flags: ['--amqp-port', '0', '--openwire-port', '0', '--stomp-dialect', 'activemq'],
+    admits: { mq: [RABBIT], OpenWire: [RABBIT], control: [RABBIT] },
+    warns: /--amqp-port refuses guest/,
+  },
+  "ActiveMQ's JAAS, with the ports of flags": {
+    services: { jms: jms({ volumes: ['./conf:/opt/apache-activemq/conf'] }) },
+    flags: ['--amqp-port', '0', '--management-port', '0'],
+    admits: { jms: [JMS], AMQP: [JMS], management: [JMS], control: [JMS] },
+    isQuick: true,
+  },
+  'private ports': {
+    services: {
+      k: k({ ...KIM, KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092,PLAINTEXT://:9094' }, ['9092', '127.0.0.1::9094']),
+      mq: mq({}, { ports: ['127.0.0.1::5672', '61613'] }),
+      jms: jms({ ports: [] }),
+    },
+    admits: { 'Kafka SASL': [KAFKA], 'Kafka PLAINTEXT': [''], mq: GUEST, jms: ANYBODY, control: ANYBODY },
+    local: /Kafka PLAINTEXT|AMQP|jms/,
+  },
+  "Kafka's users are unreadable": {
+    services: { k: k(SASL), mq: mq(ROB) },
+    admits: { Kafka: null, mq: [RABBIT], control: [] },
+    warns: /stays closed/,
+  },
+  'unreadable users with --insecure-ports': {
+    services: UNREADABLE,
+    flags: ['--insecure-ports'],
+    admits: { Kafka: [''], 'mq management': ['guest:guest'], mq: GUEST, control: ANYBODY },
+    local: /./,
+    warns: /mq is open without its login/,
+  },
+  'unreadable users with --user': {
+    services: { ...UNREADABLE, jms: jms() },
+    flags: ['--user', 'flo'],
+    admits: { Kafka: [FLAG], mq: [FLAG], jms: [FLAG], control: [FLAG] },
+  },
+  '--definitions with users': {
+    services: { k: k() },
+    flags: ['--definitions', 'users.json', '--amqp-port', '0', '--stomp-port', '0'],
+    admits: { Kafka: [''], AMQP: [...GUEST, RABBIT], STOMP: ANYBODY, control: ANYBODY },
+    outside: { AMQP: [RABBIT], STOMP: [RABBIT] },
+  },
+}
+process.env.TABMQ_PASSWORD = 'f-secret'
+
+for (const [title, { services, flags = [], admits, outside, local, warns, isQuick }] of Object.entries(SETUPS))
+  for (const host of process.platform === 'linux' ? [undefined, OUTSIDE] : [undefined])
+    (isQuick && host ? test : testMore)(
+      `each port admits only its own users: ${title}${host ? ', with --host' : ''}`,
+      async (t) => {
+        const folder = folderWith(t, { 'compose.yml': { services }, ...FILES })
+        const given = [
+          ...flags.map((flag) => (flag in FILES ? join(folder, flag) : flag)),
+          ...(host ? ['--host', host] : []),
+        ]
+        const { rows, at, printed } = await start(t, '--config-file', folder, '--control-port', '0', '--ui', ...given)
+        const expected = { ...admits, ...(host && outside), page: [] }
+        const keyOf = (name) => Object.keys(expected).find((key) => name.startsWith(key))
+        assert.deepEqual(new Set(rows.map(([name]) => keyOf(name))), new Set(Object.keys(expected)), printed.out)
+        const checks = rows.map(async ([name, address, login]) => {
+          const logins = expected[keyOf(name)]
+          if (!logins) return assert.equal(address, 'closed', name)
+          const isLocal = /management|control|page/.test(name) || local?.test(name)
+          assert.equal(address.split(':')[0], (!isLocal && host) || '127.0.0.1', name)
+          const getsIn = GETS_IN[Object.keys(GETS_IN).find((kind) => name.includes(kind))]
+          const results = await Promise.all(ANYBODY.map((one) => getsIn(address, one)))
+          assert.deepEqual({ [name]: ANYBODY.filter((_, index) => results[index]) }, { [name]: logins })
+          assert.equal(
+            /^(none|guest)$/.test(login),
+            GUEST.some((one) => logins.includes(one)),
+            `${name}: ${login}`,
+          )
+        })
+        await Promise.all(checks)
+        assert.ok(await GETS_IN.page(at.page, /join=(\w+)/.exec(printed.out)[1]))
+        assert.equal((await call(at.control, '', 'GET /ready')).ok, !flags.includes('--user'))
+        if (warns) await until(`a warning matches ${warns}`, () => warns.test(printed.err))
+        assert.doesNotMatch(printed.out + printed.err, /-secret/)
+      },
+    )
+
+test("a queue service whose login or TLS can't be enforced stays closed, and the cause is named", (t) => {
+  const conf = (text, ports = ['5672']) => [mq({}, { ports, volumes: ['./file:/etc/rabbitmq/rabbitmq.conf'] }), text]
+  const xml = (text) => [jms({ volumes: ['./file:/opt/conf/activemq.xml'] }), `<broker>${text}</broker>`]
+  for (const [cause, service, file = ''] of /** @type {[RegExp, object, string?][]} */ ([
+    [/RABBITMQ_DEFAULT_PASS_FILE.*--user/, UNREADABLE.mq],
+    [/RABBITMQ_DEFAULT_PASS is empty/, mq({ RABBITMQ_DEFAULT_PASS: '${UNSET}' })],
+    [/env_file/, mq({}, { env_file: 'missing.env' })],
+    [/rabbitmq.conf is not mounted/, mq({}, { volumes: ['./missing:/etc/rabbitmq/rabbitmq.conf'] })],
+    [
+      /change_password/,
+      mq({}, { command: ['sh', '-c', 'rabbitmq-server & rabbitmqctl change_password guest "$$(vault read)"'] }),
+    ],
+    [/definitions \/d.json/, ...conf('load_definitions = /d.json')],
+    [/auth_backends/, ...conf('auth_backends.1 = ldap')],
+    [/auth_backends/, ...conf('auth_backends.1.authn = internal\nauth_backends.1.authz = http')],
+    [/auth_mechanisms/, ...conf('auth_mechanisms.1 = EXTERNAL')],
+    [/certfile.*--tls-cert/, ...conf('listeners.tcp = none', ['5671', '5672'])],
+    [/certfile/, ...conf('listeners.ssl.default = 5672')],
+    [/jaasAuthenticationPlugin/, ...xml('<amq:jaasAuthenticationPlugin/>')],
+    [/jaasCertificate/, ...xml('<jaasCertificateAuthenticationPlugin/>')],
+    [/readable password/, ...xml("<authenticationUser username='a' password='${a.password}'/>")],
+    [/anonymous/, ...xml('<simpleAuthenticationPlugin anonymousAccessAllowed="true"/><authorizationPlugin/>')],
+    [/keystores/, ...xml('<transportConnector uri="ssl://0.0.0.0:61616"/>')],
+    [/keystores/, ...xml('<acceptor name="a">tcp://0.0.0.0:61616?sslEnabled=true</acceptor>')],
+    [/activemq.xml is not mounted/, jms({ volumes: ['./missing:/opt/conf/activemq.xml'] })],
+    [/ARTEMIS_USER/, jms({ image: 'apache/activemq-artemis', environment: { ARTEMIS_USER: 'a' } })],
+  ])) {
+    const plan = withServices(t, { service }, { file })
+    const [one] = plan.queueServices
+    const decided = (insecure) =>
+      one.ports.flatMap((ports) =>
+        Object.keys(ports.addresses).map((/** @type {'amqp'} */ kind) =>
+          queueAccess(plan, { host: OUTSIDE, insecure }).port(one, ports, kind),
+        ),
+      )
+    assert.match(String(decided(false)[0].warning), cause)
+    assert.ok(
+      decided(false).every(({ isOpen }) => !isOpen),
+      String(cause),
+    )
+    assert.ok(
+      decided(true).every(({ isOpen, host }) => isOpen && host === '127.0.0.1'),
+      String(cause),
+    )
+  }
+  const [service, file] = xml('<compositeQueue name="a"/>')
+  assert.match(withServices(t, { service }, { file }).warnings.join(), /no effect here: compositeQueue/)
+})
+
+test('a RabbitMQ service has guest only if RabbitMQ would', (t) => {
+  const running = (script) => mq({}, { command: ['sh', '-c', `rabbitmq-server & rabbitmqctl ${script}`] })
+  const guest = {
+    name: 'guest',
+    password_hash: 'c2FsdDRwMuw4kgNZhm0cEYx1m4NAR6BCdplxDdFbnDjbRIKq',
+    tags: ['administrator'],
+  }
+  for (const [hasGuest, service, users = []] of [
+    [true, mq({}, DEFINED)],
+    [true, mq({}, DEFINED), [guest]],
+    [false, mq({}, DEFINED), [{ name: 'guest', password: 'other' }]],
+    [false, mq({ RABBITMQ_DEFAULT_PASS: 'other' })],
+    [true, running('add_user a b')],
+    [false, running('add_user a b; rabbitmqctl delete_user guest')],
+    [false, running('change_password guest other')],
+  ]) {
+    const [{ admitsGuest, login, doubts }] = withServices(t, { service }, { 'users.json': { users } }).queueServices
+    assert.deepEqual([admitsGuest, !login, doubts], [hasGuest, hasGuest, []], JSON.stringify([service, users]))
+  }
+})
+
+test("Kafka's ports and a RabbitMQ with a password don't reach each other's data, also in an older folder", async (t) => {
+  const services = { k: k({ KAFKA_CREATE_TOPICS: 'events:1:1,bridged:1:1' }), mq: mq() }
+  const folder = folderWith(t, { 'open.yml': { services }, 'compose.yml': { services: { ...services, mq: mq(ROB) } } })
+  const up = (file) =>
+    start(t, '--config-file', join(folder, file), '--data-dir', join(folder, 'data'), '--control-port', '0')
+  const channelAt = async ({ at }, login = RABBIT) => (await client(t, `amqp://${login}@${at['mq AMQP']}`)).channel
+  async function fill(channel, stream) {
+    await channel.assertQueue(stream, { arguments: { 'x-queue-type': 'stream' } })
+    channel.sendToQueue(stream, Buffer.from(`private ${stream}`))
+    await channel.waitForConfirms()
+  }
+  async function assertStreams(run) {
+    const channel = await channelAt(run)
+    await channel.prefetch(1)
+    for (const stream of ['old', 'events']) {
+      const first = await new Promise((resolve, reject) =>
+        channel.consume(stream, resolve, { arguments: { 'x-stream-offset': 'first' } }).catch(reject),
+      )
+      assert.equal(String(first.content), `private ${stream}`)
+    }
+  }
+  const shared = await up('open.yml')
+  for (const stream of ['old', 'bridged']) await fill(await channelAt(shared, 'guest:guest'), stream)
+  assert.deepEqual(await shared.stop(), [0, null])
+
+  const run = await up('compose.yml')
+  const address = run.at['Kafka PLAINTEXT']
+  const [admin, producer] = [kafkajs([address]).admin(), kafkajs([address]).producer()]
+  defer(t, () => Promise.all([admin.disconnect(), producer.disconnect()]))
+  await producer.connect()
+  await sendTo(producer, 'events', 'of Kafka')
+  await assert.rejects(channelAt(run, 'guest:guest'), /ACCESS.REFUSED/)
+  await assert.rejects((await channelAt(run)).checkQueue('events'), /NOT.FOUND/)
+  await assert.rejects(
+    (await channelAt(run)).assertQueue('q', { arguments: { 'x-kafka-topic': 'events' } }),
+    /separate/,
+  )
+  await assert.rejects(fill(await channelAt(run), 'bridged'), /nacked/)
+  await fill(await channelAt(run), 'events')
+  async function assertSeparate() {
+    await assertStreams(run)
+    const topics = await until('the broker answers', () => admin.listTopics().catch(() => undefined))
+    assert.deepEqual(topics.filter((name) => !/^__(consumer|transaction)/.test(name)).sort(), ['bridged', 'events'])
+    for (const topic of ['__queues', 'old']) {
+      await assert.rejects(admin.deleteTopics({ topics: [topic] }), { type: 'TOPIC_AUTHORIZATION_FAILED' })
+      const socket = socketTo(address)
+      socket.write(fetchRequest(topic, 1 << 20))
+      const [response] = await once(socket, 'data').finally(() => socket.destroy())
+      assert.equal(response.readInt16BE(26 + topic.length), 29, 'TOPIC_AUTHORIZATION_FAILED')
+    }
+    await assert.rejects(admin.fetchTopicMetadata({ topics: ['__queues'] }), { type: 'TOPIC_AUTHORIZATION_FAILED' })
+  }
+  await assertSeparate()
+
+  async function control(route, body) {
+    const response = await call(run.at.control, RABBIT, route, body)
+    return response.ok ? response.arrayBuffer() : assert.fail(`${route}: ${await response.text()}`)
+  }
+  const snapshot = await control('GET /snapshot')
+  await control('POST /brokers/1/kill')
+  await control('POST /reset')
+  await admin.deleteTopics({ topics: ['events', 'bridged'] })
+  await control('POST /restore', snapshot)
+  await assertSeparate()
+  await run.stop()
+  await assertStreams(await up('open.yml'))
+})
+
+testMore("the inspector doesn't show a Kafka with SASL to RabbitMQ's users", async (t) => {
+  const { at, printed } = await start(
+    t,
+    '--config-file',
+    folderWith(t, { 'compose.yml': { services: { k: k(KIM), mq: mq() } } }),
+  )
+  assert.equal((await call(at['mq management'], 'guest:guest', 'GET /index.html')).status, 404)
+  socketTo(at['mq AMQP']).resume().write('AMQP\x03\x01\0\0')
+  await until('AMQP 1.0 is named', () => printed.err.includes('refused a client that speaks AMQP 1.0'))
+})
+
+testMore("the default user's change and deletion last until the file gives it another password", async (t) => {
+  const folder = folderWith(t, {
+    'compose.yml': { services: { mq: mq(ROB) } },
+    'next.yml': { services: { mq: mq({ ...ROB, RABBITMQ_DEFAULT_PASS: 'next' }) } },
+  })
+  const up = (file) => start(t, '--config-file', join(folder, file), '--data-dir', join(folder, 'data'))
+  let run = await up('compose.yml')
+  async function assertOnly(right, file = 'compose.yml') {
+    for (const login of [RABBIT, 'rob:changed', 'rob:next'])
+      assert.equal(await GETS_IN.AMQP(run.at['mq AMQP'], login), login === right, login)
+    await run.stop()
+    run = await up(file)
+  }
+  await call(run.at['mq management'], RABBIT, 'PUT /api/users/rob', { password: 'changed', tags: 'administrator' })
+  await assertOnly('rob:changed')
+  assert.deepEqual(await Promise.all([RABBIT, 'rob:changed'].map((login) => GETS_IN.AMQP(run.at['mq AMQP'], login))), [
+    false,
+    true,
+  ])
+  await call(run.at['mq management'], 'rob:changed', 'DELETE /api/users/rob')
+  await assertOnly(undefined)
+  await assertOnly(undefined, 'next.yml')
+  assert.ok(await GETS_IN.AMQP(run.at['mq AMQP'], 'rob:next'))
+})
+
+testMore('a RabbitMQ with only TLS gets no plain port, and checks client certificates', async (t) => {
+  const [server, own, other] = await Promise.all([certificate(t), certificate(t), certificate(t)])
+  const options = [
+    'certfile = /c/cert',
+    'keyfile = /c/key',
+    'cacertfile = /c/ca',
+    'verify = verify_peer',
+    'fail_if_no_peer_cert = true',
+  ]
+  const folder = folderWith(t, {
+    'compose.yml': { services: { mq: mq({}, { ports: ['5671'], volumes: ['.:/c', '.:/etc/rabbitmq'] }) } },
+    'rabbitmq.conf': ['listeners.tcp = none\nlisteners.ssl.default = 5671', ...options].join('\nssl_options.'),
+    cert: server.cert,
+    key: server.key,
+    ca: own.cert,
+  })
+  const { rows, at } = await start(t, '--config-file', folder)
+  assert.deepEqual(rows, [['mq AMQP', at['mq AMQP'], 'guest', 'with client certificates']])
+  const connect = (pair) => amqplib.connect(`amqps://${at['mq AMQP']}`, { ca: server.cert, ...pair })
+  await (await connect(own)).close()
+  for (const pair of [{}, other]) await assert.rejects(connect(pair))
+})
+
+test('the command ends if no port opens, or if the definitions are too large', async (t) => {
+  const folder = folderWith(t, { 'compose.yml': { services: { mq: UNREADABLE.mq } }, 'large.json': '' })
+  truncateSync(join(folder, 'large.json'), 2 ** 30)
+  for (const [flags, message] of /** @type {const} */ ([
+    [['--config-file', folder], /mq stays closed[^]*no port is open/],
+    [['--definitions', join(folder, 'large.json')], /--definitions: .*more than 33554432 bytes/],
+  ])) {
+    const { printed, closed } = tabmq(t, '--port', '0', ...flags)
+    assert.deepEqual(await closed, [2, null])
+    assert.match(printed.err, message)
+  }
+})
+
+test('on macOS and Windows, a port at which another program answers counts as in use', async (t) => {
+  const port = Number(await takenPort(t))
+  await until('it is refused', () =>
+    checkUnused('127.0.0.1', port, 'darwin').catch(({ code }) => code === 'EADDRINUSE'),
+  )
+})

@@ -1,0 +1,43 @@
+// Keeps the changes to a compose file's RabbitMQ users across restarts. Each start imports these users, because the
+// file's other definitions need them. One that an earlier start has created is then put back as it was.
+//
+// The data folder's file `file-users-1.txt` has a line for each user that was created: the scrypt hash, in hex, of the
+// user as the file describes it, salted with the first line. So a new password in the compose file still applies.
+import { randomUUID, scryptSync } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { readText } from '../config/text-files.js'
+import { rename } from '../folder/rename.js'
+
+/** @typedef {import('../config/services/queue-service.js').FileUser} FileUser */
+
+/**
+ * Call it before the import. It resolves with what to call afterwards.
+ * @param {import('../../amqp.js').Queues} queues @param {FileUser[]} users @param {string | undefined} folder
+ * @param {boolean} isNew the queue server has begun without a journal
+ */
+export async function keepChangedUsers(queues, users, folder, isNew) {
+  if (folder === undefined || users.length === 0) return async () => {}
+  const file = join(folder, 'file-users-1.txt')
+  const [salt = randomUUID(), ...created] = (!isNew && readText(file)?.split('\n')) || []
+  const hashes = users.map((user) => scryptSync(JSON.stringify(user), salt, 16, { N: 1024 }).toString('hex'))
+  const paths = users
+    .filter((_, at) => created.includes(hashes[at]))
+    .flatMap(({ name, vhost }) => [['users', name], ...(vhost ? [['permissions', vhost, name]] : [])])
+    .map((parts) => `/api/${parts.map(encodeURIComponent).join('/')}`)
+
+  /** @param {string} method @param {string} path @param {string} [body] */
+  async function call(method, path, body) {
+    const response = await queues.request({ method, path, body })
+    if (response.status >= 300 && response.status !== 404) throw new Error(`${method} ${path}: ${response.body}`)
+    return response.status === 404 ? undefined : response.body
+  }
+
+  const before = await Promise.all(paths.map((path) => call('GET', path)))
+  return async () => {
+    for (const [at, path] of paths.entries()) await call(before[at] ? 'PUT' : 'DELETE', path, before[at])
+    if (hashes.join() === created.join()) return
+    writeFileSync(`${file}.new`, [salt, ...hashes].join('\n'), { mode: 0o600, flush: true })
+    rename(`${file}.new`, file)
+  }
+}
