@@ -20,6 +20,7 @@ mod dispatch;
 mod endpoints;
 mod faults;
 mod forward;
+mod hidden_topics;
 mod lifecycle;
 mod log_queries;
 mod logins;
@@ -45,6 +46,7 @@ use bytes::Bytes;
 
 pub use connections::{Conn, SEND_BUFFER_BYTES};
 pub use faults::{Fault, FaultFilters, FaultHit, FaultRule, FaultRules, FaultSource};
+pub use hidden_topics::HideTopics;
 pub use logins::OfferLogin;
 pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
 pub use senders::Sender;
@@ -230,6 +232,7 @@ pub struct Broker {
     markers: Markers,
     shares: Shares,
     metrics: Metrics,
+    hidden_topics: Option<hidden_topics::HiddenTopics>,
     senders: Option<Senders>,
     quotas: Quotas,
     faults: Faults,
@@ -291,6 +294,7 @@ impl Broker {
             markers: Markers::default(),
             shares: Shares::default(),
             metrics: Metrics::default(),
+            hidden_topics: None,
             senders: None,
             quotas: Quotas::default(),
             faults: Faults::default(),
@@ -595,6 +599,7 @@ impl Broker {
             senders.answered(&self.image, token, &reply);
         }
         let Some(mut reply) = self.faults.pass(now, token, reply) else { return };
+        self.omit_hidden(token, &mut reply);
         self.metrics.answered(now, token);
         if let Some(Origin::Conn(place)) = self.origins.get(&token).cloned() {
             self.throttle(now, place, &mut reply);

@@ -14,7 +14,9 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
-use tabmq_queue_server::{Input, Options, Output, Peer, PortUsers, ProtocolKind, Server, Sharing, SocketId};
+use tabmq_queue_server::{
+    Input, Options, Output, Peer, PortUsers, ProtocolKind, Separation, Server, Sharing, SocketId,
+};
 
 pub use export::JournalExport;
 pub use rules::{BindingKeys, PolicyChooser};
@@ -75,6 +77,18 @@ impl QueueServer {
             None => Server::new(instant(now), options),
         };
         Self { server, sink, warnings_taken: 0 }
+    }
+
+    /// Keeps the queues apart from Kafka's topics. Call it before the first turn.
+    #[wasm_bindgen(js_name = separateFromKafka)]
+    pub fn separate_from_kafka(&mut self) {
+        self.server.separate_from_kafka();
+    }
+
+    /// After loading, the topics that belong to separate queues although their names don't say so.
+    #[wasm_bindgen(js_name = keptTopics)]
+    pub fn kept_topics(&self) -> Vec<String> {
+        self.server.kept_topics().iter().map(|topic| topic.to_string()).collect()
     }
 
     /// True while a sharing server would take the journal, and waits for `admit` or `decline`.

@@ -18,6 +18,7 @@ export type ToBroker =
    */
   | { type: 'connectClient'; host: string; reached?: string | undefined }
   /** With a port that brings further connections: see node/ports/acceptors.js. */
+  | { type: 'hideQueueTopics'; streams: string[] }
   | { type: 'addAcceptor' }
   /** The TCP port of each broker, and the host of those that advertise one, by id, on one listener (by default 0). */
   | { type: 'advertise'; ports: [number, number][]; hosts?: [number, string][]; listener?: number }

@@ -52,13 +52,13 @@ impl Queue {
         let kind = key.try_get_u8().ok().filter(|kind| matches!(*kind, EXCHANGE | QUEUE))?;
         let (vhost, name) = (text(&short(&mut key)?), text(&short(&mut key)?));
         // After the version and the id come the flags.
-        let (_, id, _) = (value.try_get_u8(), value.try_get_u64().ok()?, value.try_get_u8());
+        let (version, id, _) = (value.try_get_u8().ok()?, value.try_get_u64().ok()?, value.try_get_u8());
         if kind == EXCHANGE {
             return (id != 0).then_some(Self { id, vhost, name, kind: QueueKind::Exchange, topic: None });
         }
         let arguments = long(&mut value)?;
         if text_in(arguments.clone(), "x-queue-type").is_some_and(|kind| kind == "stream") {
-            let topic = Some(stream_topic(&vhost, &name, whole_key));
+            let topic = Some(stream_topic(&vhost, &name, whole_key, version > 1));
             return Some(Self { id, vhost, name, kind: QueueKind::Stream, topic });
         }
         Some(Self { id, vhost, name, kind: QueueKind::Queue, topic: text_in(arguments, "x-kafka-topic") })
@@ -114,13 +114,13 @@ pub(super) fn shovel_with_offset(key: &Bytes, value: &Bytes) -> Option<(String, 
 }
 
 /// As `topic_of` in `queues/calls/streams.rs`.
-fn stream_topic(vhost: &str, name: &str, key: &[u8]) -> String {
+fn stream_topic(vhost: &str, name: &str, key: &[u8], is_separate: bool) -> String {
     let is_plain = (1..=249).contains(&name.len())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
         && !matches!(name, "." | "..")
         && !name.starts_with("__")
         && !name.starts_with("amq.");
-    if vhost == "/" && is_plain {
+    if vhost == "/" && is_plain && !is_separate {
         return name.to_owned();
     }
     let [vhost, name] = [vhost, name].map(|text| -> String {

@@ -126,13 +126,13 @@ impl Queues {
                 let settings = ExchangeSettings::new(exchange_named(&vhost, &name), &spec, None)?;
                 self.insert_exchange(&vhost, name, Exchange::new(spec, settings), delayed);
             }
-            Definition::Queue { vhost, name, id, spec, owns_topic } => {
+            Definition::Queue { vhost, name, id, spec, owns_topic, is_separate } => {
                 if !self.vhosts.contains_key(&vhost) {
                     return Ok(false);
                 }
                 let kind = QueueType::of(queue_named(&vhost, &name), &spec.arguments)?;
                 let role = if kind == QueueType::Stream {
-                    Self::stream_role(&vhost, &name, owns_topic)
+                    Self::stream_role(&vhost, &name, owns_topic, is_separate)
                 } else {
                     Role::Plain
                 };

@@ -1,5 +1,6 @@
 //! The records of the journal: a stored format, version 1. A position, an entry that JMS concerns, a binding of a
 //! consistent-hash exchange and a policy with the rules of 0.3.0 have version 2, and `format` has version 3.
+//! A queue has version 2, with the same fields, if it is a stream whose topic could have its name but is `amq.stream.…`.
 //!
 //! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
 //! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset
@@ -64,6 +65,7 @@ const POSITION_VERSION: u8 = 2;
 const JMS_ENTRY_VERSION: u8 = 2;
 const RANKED_BINDING_VERSION: u8 = 2;
 const OLD_RULES_POLICY_VERSION: u8 = 2;
+const SEPARATE_STREAM_VERSION: u8 = 2;
 const FORMAT_VERSION: u8 = 3;
 /// The most bytes in the value of a content's record.
 pub(crate) const PIECE_BYTES: usize = 512 << 10;
@@ -145,6 +147,7 @@ pub(crate) fn is_foreign(key: &Bytes, value: Option<&Bytes>) -> bool {
 fn newest_version(key: &[u8]) -> u8 {
     match key.first() {
         Some(&POLICY) => OLD_RULES_POLICY_VERSION,
+        Some(&QUEUE) => SEPARATE_STREAM_VERSION,
         Some(&BINDING) => RANKED_BINDING_VERSION,
         Some(&POSITION) => POSITION_VERSION,
         Some(&FORMAT) => FORMAT_VERSION,
@@ -419,8 +422,8 @@ pub(crate) fn exchange(spec: &ExchangeSpec, delayed: Option<QueueId>) -> Vec<u8>
     to
 }
 
-pub(crate) fn queue(id: QueueId, spec: &QueueSpec, owns_topic: bool) -> Vec<u8> {
-    let mut to = nothing();
+pub(crate) fn queue(id: QueueId, spec: &QueueSpec, owns_topic: bool, is_separate: bool) -> Vec<u8> {
+    let mut to = vec![if is_separate { SEPARATE_STREAM_VERSION } else { VERSION }];
     to.put_u64(id.0);
     to.put_u8(u8::from(spec.auto_delete) | u8::from(owns_topic) << 1);
     write_table(&mut to, &spec.arguments);
@@ -444,7 +447,7 @@ pub(crate) enum Definition {
     Permission { vhost: Name, user: Name, permission: Permission },
     Policy { vhost: Name, name: Name, policy: Policy },
     Exchange { vhost: Name, name: Name, spec: ExchangeSpec, delayed: QueueId },
-    Queue { vhost: Name, name: Name, id: QueueId, spec: QueueSpec, owns_topic: bool },
+    Queue { vhost: Name, name: Name, id: QueueId, spec: QueueSpec, owns_topic: bool, is_separate: bool },
     Binding { vhost: Name, source: Name, binding: Binding, rank: Option<u64> },
     Position { queue: QueueId, partition: i32, offset: i64, topic_id: u128 },
     Format,
@@ -505,7 +508,8 @@ impl Definition {
                     (QueueId(read_id(value)?), value.try_get_u8()?, read_table(value)?);
                 let spec =
                     QueueSpec { durable: true, exclusive: false, auto_delete: flags & 1 != 0, arguments };
-                Self::Queue { vhost: short(key)?, name: short(key)?, id, spec, owns_topic: flags & 2 != 0 }
+                let (owns_topic, is_separate) = (flags & 2 != 0, version == SEPARATE_STREAM_VERSION);
+                Self::Queue { vhost: short(key)?, name: short(key)?, id, spec, owns_topic, is_separate }
             }
             BINDING => {
                 let (vhost, source, name) = (short(key)?, short(key)?, short(key)?);

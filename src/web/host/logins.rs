@@ -4,7 +4,7 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 use web_sys::MessagePort;
 
-use tabmq_broker::OfferLogin;
+use tabmq_broker::{HideTopics, OfferLogin};
 use tabmq_sasl::server::Nonce;
 use tabmq_sasl::users::ConfiguredUsers;
 use tabmq_sasl::{Mechanism, Secret};
@@ -36,6 +36,12 @@ pub fn accept_with_optional_login(
 ) {
     let conn = broker.open_client(port, host, reached, listener);
     broker.inner.broker.borrow_mut().offer_login(conn, nonce());
+}
+
+/// Keeps the queue server's topics, and those of these streams, from the clients that come through TCP.
+#[wasm_bindgen(js_name = hideQueueTopics)]
+pub fn hide_queue_topics(broker: &BrokerHost, streams: Vec<String>) {
+    broker.inner.broker.borrow_mut().hide_queue_topics(streams);
 }
 
 #[wasm_bindgen]

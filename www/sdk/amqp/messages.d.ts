@@ -121,6 +121,10 @@ export interface Link {
   /** Calls `changed` with false when the cluster's owner is gone, and with true when there is a new one. */
   watch(changed: (hasOwner: boolean) => void): () => void
   journal(): Journal
+  /** The command sets it if the queues and Kafka must not reach each other's data. */
+  isSeparate?: boolean
+  /** Keeps the journal and the streams from Kafka's ports. `streams`: the topics with ordinary names. */
+  hideTopics?(streams: string[]): void
   /** If other processes may use the journal too. `hasStarted`: a server has run, or waited as a standby. */
   sharing?: { isStandby: boolean; hasStarted: boolean; host: JournalHost | undefined }
   /** Gives a broker its end of a connection of the worker. The returned port gets `null` when the broker has ended. */
@@ -150,7 +154,14 @@ export interface Link {
 
 /** From the host to the worker. The worker gets `open` first, and the others after its `ready`. */
 export type ToWorker =
-  | { type: 'open'; version: number; module: WebAssembly.Module; journal: Journal; cacheBytes: number }
+  | {
+      type: 'open'
+      version: number
+      module: WebAssembly.Module
+      journal: Journal
+      cacheBytes: number
+      isSeparate?: boolean
+    }
   /** With the server's end of a client's connection. */
   | { type: 'accept'; tab: string; name: string; protocol: Protocol; isInProcess?: boolean | undefined }
   /** With a port that brings further connections and requests, of the tab `tab`: see `ToAcceptor`. */
@@ -190,6 +201,7 @@ export type FromWorker =
   | { type: 'loaded' }
   | { type: 'ready' }
   | ({ type: 'state' } & StateChange)
+  | { type: 'keptTopics'; topics: string[] }
   | { type: 'damage'; damage: JournalDamage }
   | { type: 'trace'; events: string }
   | { type: 'response'; id: number; response: ApiResponse }

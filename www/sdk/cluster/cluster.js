@@ -322,6 +322,11 @@ export class Cluster {
     this.#feed.emit({ type: 'linkChanged', broker: from, to, cut, delayMs, lossRatio })
   }
 
+  /** Keeps the queue server's topics from TCP clients. @param {string[]} streams the topics with ordinary names */
+  hideQueueTopics(streams) {
+    this.#workers.hideQueueTopics(streams)
+  }
+
   /** Returns to the users of the start. */
   resetUsers() {
     return this.#listener.reset()

@@ -56,7 +56,7 @@ export class Workers {
   #memory
   #connections = new Connections()
   /**
-   * @type {Map<number | 'users', import('../messages.js').ToBroker>} What a broker must know before it accepts TCP
+   * @type {Map<number | string, import('../messages.js').ToBroker>} What a broker must know before it accepts TCP
    *   clients: the users, and the addresses of each listener.
    */
   #forListeners = new Map()
@@ -338,10 +338,15 @@ export class Workers {
     this.#tellAll('users', { type: 'setUsers', users, saltKey: crypto.getRandomValues(new Uint8Array(32)) })
   }
 
-  /** Also tells the brokers that start later. @param {number | 'users'} key @param {import('../messages.js').ToBroker} message */
+  /** Also tells the brokers that start later. @param {number | string} key @param {import('../messages.js').ToBroker} message */
   #tellAll(key, message) {
     this.#forListeners.set(key, message)
     for (const worker of this.#workers.values()) worker.postMessage(message)
+  }
+
+  /** @param {string[]} streams */
+  hideQueueTopics(streams) {
+    this.#tellAll('hidden', { type: 'hideQueueTopics', streams })
   }
 
   /** @type {import('../net/listeners.js').Door['addAcceptor']} */

@@ -20,7 +20,14 @@ async function up(t, ...flags) {
   await until('the command is ready', () => printed.out.includes('Ctrl-C ends') || child.exitCode !== null)
   assert.equal(child.exitCode, null, printed.err)
   const brokers = [...printed.out.matchAll(/^broker \d is at (\S+)$/gm)].map(([, address]) => address)
-  return { ...command, brokers, lines: printed.out.split('\nready\n')[0].split('\n') }
+  return {
+    ...command,
+    brokers,
+    lines: printed.out
+      .split('\nready\n')[0]
+      .split('\n')
+      .filter((line) => !line.startsWith('  ')),
+  }
 }
 
 /** @param {import('node:test').TestContext} t @param {Parameters<typeof connectKafka>[0]} options */
@@ -58,7 +65,13 @@ test('a compose file gives its brokers, ports, topics, users and queues', async 
     environment: { RABBITMQ_DEFAULT_USER: app, RABBITMQ_DEFAULT_PASS: $PASSWORD, RABBITMQ_DEFAULT_VHOST: shop }
     volumes: [./definitions.json:/etc/rabbitmq/definitions.json]`,
     'compose.override.yaml': {
-      services: { jms: { image: 'apache/activemq-classic', ports: [`${jms}:61616`, `${activemqStomp}:61613`] } },
+      services: {
+        jms: {
+          image: 'apache/activemq-classic',
+          ports: [`${jms}:61616`, `${activemqStomp}:61613`],
+          environment: { ACTIVEMQ_CONNECTION_USER: 'app', ACTIVEMQ_CONNECTION_PASSWORD: '$PASSWORD' },
+        },
+      },
     },
     '.env': 'PASSWORD=hunter2',
     'kafka.env': `CLUSTER_ID=MkU3OEVBNTcwNTJENDM2Qk
@@ -110,8 +123,8 @@ KAFKA_SASL_JAAS_CONFIG='PlainLoginModule required user_alice="hunter2";'`,
   const { channel } = await client(t, `amqp://app:hunter2@${at(amqp)}/shop`)
   await assert.rejects(client(t, `amqp://${at(amqp)}`), /ACCESS.REFUSED/)
   const rabbitStomp = await Stomp.open(`stomp://${at(stomp)}`, { host: 'shop', login: 'app', passcode: 'hunter2' })
-  const withoutLogin = await Stomp.open(`stomp://${at(activemqStomp)}`)
-  defer(t, () => [rabbitStomp, withoutLogin].forEach(({ socket }) => socket.destroy()))
+  const jmsStomp = await Stomp.open(`stomp://${at(activemqStomp)}`, { login: 'app', passcode: 'hunter2' })
+  defer(t, () => [rabbitStomp, jmsStomp].forEach(({ socket }) => socket.destroy()))
   await rabbitStomp.call('SEND', { destination: '/amq/queue/jobs' }, 'two')
   assert.equal(String((await until('the message is in the queue', () => channel.get('jobs'))).content), 'two')
   assert.match(printed.err, /unknown configs: KAFKA_SCHEMA_REGISTRY_URL/)
@@ -227,7 +240,17 @@ testMore("RabbitMQ's default user replaces guest on a new server, and --user rep
     rabbitmqctl set_parameter shovel s '${JSON.stringify(shovel)}'`
   const init = { image: 'rabbitmq', command: ['sh', '-c', script] }
   const folder = folderWith(t, {
-    'compose.yml': { services: { mq, init, jms: { image: 'rmohr/activemq', ports: ['61613'] } } },
+    'compose.yml': {
+      services: {
+        mq,
+        init,
+        jms: {
+          image: 'rmohr/activemq',
+          ports: ['61613'],
+          environment: { ACTIVEMQ_USERNAME: 'app', ACTIVEMQ_PASSWORD: 'secret' },
+        },
+      },
+    },
   })
   async function start(...flags) {
     const command = await up(t, '--config-file', folder, '--control-port', '0', ...flags)
@@ -250,7 +273,7 @@ testMore("RabbitMQ's default user replaces guest on a new server, and --user rep
     [await first.names('app:secret', 'users'), await first.names('app:secret', 'shovels')],
     [['app'], ['s']],
   )
-  assert.equal((await first.call('', `${first.control}/reset`, { method: 'POST' })).status, 200)
+  assert.equal((await first.call('app:secret', `${first.control}/reset`, { method: 'POST' })).status, 200)
   assert.deepEqual(await first.names('app:secret', 'users'), ['app'])
   assert.ok((await first.names('app:secret', 'queues')).includes('jobs'))
   const { services } = await (await fetch(`${first.control}/ready`)).json()

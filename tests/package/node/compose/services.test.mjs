@@ -234,7 +234,10 @@ test("RabbitMQ's ports, user and definitions are found in each usual place", (t)
     const texts = rabbit(more, top).queueServices[0].definitions.map(({ text }) => text)
     assert.deepEqual(texts, [DEFINITIONS], JSON.stringify(more))
   }
-  assert.match(rabbit({ environment: ARGS }).warnings.join(), /definitions \/d\/defs.json of mq are not mounted/)
+  assert.match(
+    rabbit({ environment: ARGS }).queueServices[0].doubts.join(),
+    /definitions \/d\/defs.json are not mounted/,
+  )
 
   const environment = {
     RABBITMQ_DEFAULT_USER: 'app',
@@ -244,18 +247,15 @@ test("RabbitMQ's ports, user and definitions are found in each usual place", (t)
   const ports = ['1:5673', '2:15672', '3:61613', '4:15674', '5:1883']
   const plan = rabbit({ environment, ports, secrets: ['p'], build: 'mq' }, { secrets: { p: { file: 'password' } } })
   const [{ ports: opened, definitions, skippedPorts }] = plan.queueServices
-  const users = { app: 'secret' }
+  const addresses = { amqp: [''], management: [''], stomp: [''], stompWs: [''] }
   assert.deepEqual(opened, [
-    { amqpPort: 1, managementPort: 2, stompPort: 3, stompWsPort: 4, users, stompDialect: 'rabbitmq' },
+    { amqpPort: 1, managementPort: 2, stompPort: 3, stompWsPort: 4, addresses, stompDialect: 'rabbitmq' },
   ])
   assert.deepEqual(skippedPorts, [[5, 'MQTT is not supported']])
   assert.deepEqual(JSON.parse(definitions[0].text).permissions, [
     { user: 'app', vhost: 'v', configure: '.*', write: '.*', read: '.*' },
   ])
-  assert.deepEqual(
-    [plan.users, plan.brokers, plan.warnings],
-    [undefined, [], ['these settings of mq have no effect here: log.console']],
-  )
+  assert.deepEqual([plan.users, plan.brokers, plan.warnings], [undefined, [], []])
 
   const script =
     'rabbitmq-server & rabbitmqctl add_user u p; rabbitmqctl set_user_tags u a b; rabbitmqctl set_permissions -p w u c w r'
@@ -291,6 +291,10 @@ test("ActiveMQ's and Artemis's ports and users are found", (t) => {
     ],
   ])) {
     const [service] = withServices(t, { mq }, { 'activemq.xml': xml }).queueServices
-    assert.deepEqual([service.ports, service.skippedPorts.map(([port]) => port)], [[ports], skipped])
+    for (const some of service.ports) delete some.addresses
+    assert.deepEqual(
+      [service.ports.map((some) => ({ ...some, users: service.users })), service.skippedPorts.map(([port]) => port)],
+      [[ports], skipped],
+    )
   }
 })

@@ -139,8 +139,6 @@ function queueServicesOf(roles, context) {
     return role === 'activemq' || role === 'artemis' ? activemqService(service, role === 'artemis') : []
   })
   for (const sentence of services.flatMap((service) => service.warnings)) warn(sentence)
-  if (services.length > 1)
-    warn(`${services.map(({ name }) => name).join(', ')} are one server here, so they share their queues`)
   return services
 }
 

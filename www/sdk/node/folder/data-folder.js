@@ -17,7 +17,16 @@ export const FILE = 'tabmq.json'
 const NEXT_FILE = 'tabmq.json.next'
 export const BROKER_NAME = /^broker-\d+$/
 /** What an empty folder may have. */
-const HARMLESS = [NEXT_FILE, 'lost+found', '.DS_Store', 'desktop.ini', 'Thumbs.db', '.gitignore', '.gitkeep']
+const HARMLESS = [
+  NEXT_FILE,
+  'lost+found',
+  '.DS_Store',
+  'desktop.ini',
+  'Thumbs.db',
+  '.gitignore',
+  '.gitkeep',
+  'file-users-1.txt',
+]
 /** A process that was just killed, or another contender, may have the lock for a moment. */
 const [LOCK_TRIES, LOCK_PAUSE_MS] = [10, 60]
 /** How often the brokers that have written get a new generation. */

@@ -1,6 +1,5 @@
 // The HTTP port through which tests in any language control the cluster. It is on loopback, a request must name this
 // machine as its host, and it must not come from a page: any site can make a browser send requests here.
-import { createHash, timingSafeEqual } from 'node:crypto'
 import { bind } from '../../ports/bind.js'
 import { isLocalName, nameIn } from '../../ports/hosts.js'
 import { hostInUrl } from '../../ports/kafka/index.js'
@@ -49,17 +48,16 @@ const STATUS = { TabmqOptionError: 400, TabmqFileError: 400, TabmqSnapshotError:
 
 /**
  * Resolves with the port's URL.
- * @param {Routes} routes @param {{ port: number } & Parameters<typeof checkSecurity>[0]} options
+ * @param {Routes} routes @param {{ port: number, admit: Admit } & Parameters<typeof checkSecurity>[0]} options
  */
-export async function openControlPort(routes, { port, users, tls }) {
+export async function openControlPort(routes, { port, admit, tls }) {
   const checked = checkSecurity({ tls })
   const security = new Security(checked)
-  const logins = users && Object.entries(users).map(([name, password]) => digest(`${name}:${password}`))
   const server = security.createHttpServer({ headersTimeout: 10000 }, async (request, response) => {
     const gone = new AbortController()
     response.on('close', () => gone.abort())
     response.setHeader('cache-control', 'no-store').setHeader('x-content-type-options', 'nosniff')
-    const [status, result] = await answer(routes, request, response, gone.signal, logins).then(
+    const [status, result] = await answer(routes, request, response, gone.signal, admit).then(
       (result) => [200, result ?? {}],
       (error) => [error.status ?? STATUS[error.name] ?? 500, { error: error.message }],
     )
@@ -79,22 +77,19 @@ export async function openControlPort(routes, { port, users, tls }) {
   return `${security.scheme('http')}://${hostInUrl(HOST, checked.tls, isLocalName)}:${await bind(server, HOST, port)}`
 }
 
-/** @param {string | Uint8Array} login */
-const digest = (login) => createHash('sha256').update(login).digest()
+/** @typedef {ReturnType<typeof import('./logins.js').controlLogins>} Admit */
 
 /**
  * @param {Routes} routes @param {import('node:http').IncomingMessage} request
  * @param {import('node:http').ServerResponse} response @param {AbortSignal} signal
- * @param {Buffer[]} [logins]
+ * @param {Admit} admit
  */
-async function answer(routes, request, response, signal, logins) {
+async function answer(routes, request, response, signal, admit) {
   const { host = '', origin, authorization = '', 'sec-fetch-site': site = 'none' } = request.headers
   if (!isLocalName(nameIn(host))) throw new Refusal(403, 'This host name is not admitted. Use 127.0.0.1 or localhost.')
   if (origin !== undefined || site !== 'none') throw new Refusal(403, "Web pages can't use this port.")
-  const login = digest(Buffer.from(/^basic +(\S+)$/i.exec(authorization)?.[1] ?? '', 'base64'))
-  if (logins && !logins.some((known) => timingSafeEqual(known, login)))
-    throw new Refusal(401, 'Log in as one of the users of --user, with basic authentication.')
   const [path, query] = (request.url ?? '').split('?')
+  await admit(authorization, `${request.method} ${path}`)
   const pattern = path.replace(/\/\d{1,9}(?=\/|$)/g, '/ID')
   const names = Object.keys(routes)
   const name = `${request.method} ${pattern}`

@@ -90,12 +90,6 @@ function read({ env: own, files, images }) {
   return { settings, doubts }
 }
 
-/** A warning for each variable whose file is not at hand. @param {Service} service */
-export const missingFiles = (service) =>
-  withoutFile(service).map(
-    (variable) => `ignored ${variable} of ${service.name}, whose file is not mounted from a file that exists`,
-  )
-
 /** @param {Service} service */
 const withoutFile = ({ env, files }) =>
   [...Object.keys(VARIABLES), 'RABBITMQ_CONFIG', 'RABBITMQ_ADVANCED_CONFIG'].flatMap((prefix) => {

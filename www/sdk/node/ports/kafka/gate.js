@@ -1,7 +1,7 @@
 // A broker's TCP port, and the connections to it.
 import { once } from 'node:events'
 import { TabmqListenError } from '../../../base/index.js'
-import { plain } from '../bind.js'
+import { checkUnused, plain } from '../bind.js'
 import { Security } from '../../security/index.js'
 import { splice } from '../splice.js'
 
@@ -50,6 +50,7 @@ export class Gate {
     const until = performance.now() + patience
     for (;;) {
       try {
+        if (this.port === 0) await checkUnused(this.#host, port)
         server.listen(port, this.#host)
         await once(server, 'listening')
         if (this.#server !== server) return void server.close()
