@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { migrate } from '../../../dist/sdk/node.js'
+import { connectKafka, migrate } from '../../../dist/sdk/node.js'
 import { contentsOf } from '../../support/contents.mjs'
 import { fromRoot, open, sendTo, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
@@ -171,6 +171,18 @@ testMore('damage stops the migration and points to salvage, unless another repli
     await assert.rejects(migrate({ from, to }), ({ message }) => message.includes(`npx tabmq salvage ${from} `), name)
     assert.deepEqual([stateOf(from), temporaryFolders()], [before, []], name)
     await to.close()
+  }
+  // A hole needs consent, whichever way the records are read.
+  damage('<second>')(one)
+  const running = await openOne(t, { dataDir: copyOf(t, one) })
+  const remote = await connectKafka({ brokers: await running.listen() })
+  t.after(() => remote.close())
+  for (const from of [one, remote, await running.snapshot()]) {
+    const to = await openOne(t)
+    await assert.rejects(migrate({ from, to }), /damage/)
+    const { leftOut } = await migrate({ from, to, allowLoss: true })
+    assert.match(leftOut[0].text, /damage has destroyed records of partition 0 in the source, at offset 1/)
+    assert.deepEqual(await valuesIn(to, 'orders'), ['<first>', '<third>'])
   }
   // Whichever leads, the copy meets the damage of a leader or of none.
   for (const broker of [1, 2]) damage('<second>')(join(three, `broker-${broker}`))

@@ -57,7 +57,7 @@ class Migration {
   }
 
   async run() {
-    const { from, signal: given, onProgress } = this.#options
+    const { from, signal: given, allowLoss, onProgress } = this.#options
     const { signal } = this.#ending
     const end = () => this.#ending.abort(given?.reason)
     given?.addEventListener('abort', end)
@@ -65,6 +65,7 @@ class Migration {
     try {
       source = await openSource(from, {
         signal,
+        allowLoss,
         onProgress: ({ text }) => onProgress?.({ phase: 'opening', step: 'source', name: text, done: 0, of: 0 }),
       })
       const { failed } = source

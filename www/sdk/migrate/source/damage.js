@@ -1,5 +1,6 @@
 // Decides what the damage that brokers report means for the migration of their data folder. Where records may be lost, it
-// fails. Brokers would go on without them, and `salvage` can save more and tells what is missing.
+// fails. Brokers would go on without them, and `salvage` can save more and tells what is missing. The user may
+// accept holes in a partition.
 import { TabmqStartError, pointToSalvage } from '../../base/index.js'
 
 /** The codes of `logRecovered` that a crash can't explain. */
@@ -11,7 +12,9 @@ const WARNINGS_MAX = 20
 
 export class FolderDamage {
   /** Set when the migration must fail. @type {Error | undefined} */ error
+  /** Those that the user has accepted. @type {import('../step.js').Hole[]} */ allowedHoles = []
   #path
+  #allowsHoles
   #warnings
   #warned = 0
   /** By `topic-partition`. `brokers`: those whose replica is damaged. @type {Map<string, Hole>} */ #holes = new Map()
@@ -19,8 +22,9 @@ export class FolderDamage {
   /** Until then, it is not known which replicas are in sync. */ #hasLeaders = false
   /** @type {((error: Error) => void) | undefined} */ #fail
 
-  /** @param {string} path of the folder @param {string[]} warnings gets those of the damage */
-  constructor(path, warnings) {
+  /** @param {string} path of the folder @param {string[]} warnings gets those of the damage @param {boolean} allowsHoles */
+  constructor(path, warnings, allowsHoles) {
+    this.#allowsHoles = allowsHoles
     this.#path = path
     this.#warnings = warnings
   }
@@ -65,7 +69,9 @@ export class FolderDamage {
     const sources = this.#hasLeaders && isr.length > 0 ? isr : replicas
     if (sources.length === 0) return
     const what = `${topic}-${partition} can't be read at offset ${from}`
-    if (end < to || sources.every((id) => brokers.has(id))) this.#refuse(what)
+    const isLost = end < to || sources.every((id) => brokers.has(id))
+    if (isLost && this.#allowsHoles) this.allowedHoles.push({ topic, partition, from })
+    else if (isLost) this.#refuse(`${what} (--allow-loss migrates the other records)`)
     else if (this.#hasLeaders)
       this.#warn(`In the data folder, ${what} on broker ${[...brokers].join(' and ')}. Another replica is used.`)
   }

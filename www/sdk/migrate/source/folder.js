@@ -11,9 +11,9 @@ const WATCH_MS = 500
  * @param {import('../../node/migrate/source-folder.js').SourceFolder} source @param {import('./open.js').Opening} opening
  * @returns {Promise<import('./open.js').StoredSource>}
  */
-export async function openFolderSource(source, { signal, tell }) {
+export async function openFolderSource(source, { signal, tell, allowLoss = false }) {
   /** @type {string[]} */ const warnings = []
-  const damage = new FolderDamage(source.path, warnings)
+  const damage = new FolderDamage(source.path, warnings, allowLoss)
   tell('opening the data folder')
   const temporary = await openTemporaryCluster({ signal, source, onEvent: (event) => damage.note(event) }).catch(
     // A cluster that has opened the folder can make it look damaged.
@@ -43,7 +43,15 @@ export async function openFolderSource(source, { signal, tell }) {
     warnings.push(...(await recovery.endTransactions()))
     await recovery.loadGroups()
     await check()
-    return { cluster, description: `the data folder ${source.path}`, warnings, failed, check, close }
+    return {
+      cluster,
+      description: `the data folder ${source.path}`,
+      warnings,
+      holes: damage.allowedHoles,
+      failed,
+      check,
+      close,
+    }
   } catch (error) {
     await check().finally(close)
     throw error

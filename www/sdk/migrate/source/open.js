@@ -7,11 +7,11 @@ import { openSnapshotSource } from './snapshot.js'
 
 /**
  * @typedef {import('../step.js').Source & { failed: AbortSignal, check: () => Promise<void>,
- *   queues?: Pick<import('../../amqp.js').Queues, 'api' | 'state'>, isOnlyHere: boolean }} OpenSource `queues`: the open queue server
+ *   queues?: Pick<import('../../amqp.js').Queues<string>, 'api' | 'state'>, isOnlyHere: boolean }} OpenSource `queues`: the open queue server
  *   of a live cluster. `isOnlyHere`: no other process or tab can have opened its queues. `failed` is
  *   aborted, with the error, when the source can't be read any more. `check` rejects with that error, or if the source has
  *   changed. `warnings` can grow until the source is closed.
- * @typedef {{ signal?: AbortSignal | undefined, tell: (text: string) => void }} Opening
+ * @typedef {{ signal?: AbortSignal | undefined, tell: (text: string) => void, allowLoss?: boolean }} Opening
  */
 /**
  * A folder or a snapshot. Without `id` and `topicId`, those of its cluster are the same in each run.
@@ -23,12 +23,13 @@ const CLIENT = { clientId: 'tabmq-migrate' }
 
 /**
  * @param {unknown} from a cluster, what `connectKafka` returns, the bytes of a snapshot, or a path
- * @param {{ signal?: AbortSignal | undefined, onProgress?: (progress: { phase: 'opening', text: string }) => void }} [options]
+ * @param {{ signal?: AbortSignal | undefined, allowLoss?: boolean,
+ *   onProgress?: (progress: { phase: 'opening', text: string }) => void }} [options]
  * @returns {Promise<OpenSource>}
  */
-export async function openSource(from, { signal, onProgress } = {}) {
+export async function openSource(from, { signal, allowLoss = false, onProgress } = {}) {
   signal?.throwIfAborted()
-  const stored = await openStored(from, { signal, tell: (text) => onProgress?.({ phase: 'opening', text }) })
+  const stored = await openStored(from, { signal, allowLoss, tell: (text) => onProgress?.({ phase: 'opening', text }) })
   try {
     const kafka = kafkaOf(stored?.cluster ?? from)
     /** @template T @param {(admin: import('../../kafka/admin/admin.js').Admin) => Promise<T>} call */
@@ -37,6 +38,10 @@ export async function openSource(from, { signal, onProgress } = {}) {
       return call(admin).finally(() => admin.disconnect())
     }
     const { clusterId } = await ask((admin) => admin.describeCluster())
+    // A cluster also remembers the holes that its logs have been trimmed past.
+    const holes = stored?.holes ?? []
+    const cluster = /** @type {Partial<import('../../index.js').Cluster>} */ (stored?.cluster ?? from)
+    holes.push(...(cluster.losses?.() ?? []))
     return {
       kafka,
       id: clusterId,
@@ -46,7 +51,7 @@ export async function openSource(from, { signal, onProgress } = {}) {
       isOnlyHere: Boolean(openPath) && !(from instanceof Kafka),
       description: `the running cluster ${clusterId}`,
       warnings: [],
-      holes: [],
+      holes,
       failed: new AbortController().signal,
       check: async () => {},
       close: async () => {},

@@ -23,7 +23,7 @@ export async function openSnapshotSource(snapshot, { signal, tell }) {
     const { cluster, folder, failed, close } = temporary
     if (bytes) folder?.checkRoom(bytes.length)
     const files = file && folder && new UnpackedSnapshot(await file.unpack(folder, signal))
-    await cluster.restore(/** @type {Uint8Array} */ (files ?? bytes), {
+    const { missing = [] } = await cluster.restore(/** @type {Uint8Array} */ (files ?? bytes), {
       signal,
       onProgress: ({ phase, topic }) =>
         tell(`${phase === 'checking' ? 'checking' : 'unpacking'} topic ${topic} of the snapshot`),
@@ -34,6 +34,7 @@ export async function openSnapshotSource(snapshot, { signal, tell }) {
       cluster,
       description,
       warnings: [NO_DEFAULTS],
+      holes: missing,
       failed,
       check: async () => failed.throwIfAborted(),
       close,
