@@ -757,13 +757,13 @@ export interface MigrateOptions {
   replicationFactor?: number
   /** Only makes the plan, and writes nothing. Conflicts and missing permissions are then reported, not thrown. */
   dryRun?: boolean
-  /** Goes on although the target can't take some messages. The plan lists them in `leftOut`. */
+  /** Goes on although some messages, offsets or configs can't move. The plan lists them in `leftOut`. */
   allowLoss?: boolean
   /** The certificate of a private CA, in PEM format, for a RabbitMQ target. For Kafka, pass it to `connectKafka`. */
   ca?: string
   /** The address of RabbitMQ's management API, such as `http://rabbit.example.com:15672`, or `none`. */
   managementUrl?: string
-  /** That of a running source, with its login. With it, transient messages and non-durable queues move to RabbitMQ, too. */
+  /** That of a running source, with its login. With it, transient messages and non-durable queues move to RabbitMQ, or are counted for Kafka. */
   sourceManagementUrl?: string
   /** Called before the first write, which waits for a promise that it returns. If it throws, nothing is written. */
   onPlan?: (plan: MigrationPlan) => unknown
