@@ -26,6 +26,7 @@ const BENCHMARKS = {
   stores: { what: 'throughput beside plain IndexedDB and SQLite', seconds: 125, prepares: true },
   kafka: { what: 'kafkajs with tabmq and with Apache Kafka (needs Java and Maven)', seconds: 190, prepares: true },
   folder: { what: 'a data folder beside Apache Kafka (needs Java and Maven)', seconds: 70, prepares: true },
+  backup: { what: 'the memory of a backup and a load of 1 GB', seconds: 180 },
   salvage: { what: 'the memory of `tabmq salvage` for 1 GB', seconds: 90, printsOnly: true },
   migrate: {
     what: '`tabmq migrate` of 1 GB to Apache Kafka, beside kafkajs (needs Java and Maven)',

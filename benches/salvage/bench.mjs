@@ -1,25 +1,15 @@
 // The peak memory of `tabmq salvage` for a data folder of 1 GB, with and without its index.
 import { spawnSync } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import { rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { whole } from '../harness/figures.js'
-import { job, nodePackage, progress, report, scratchFolder, sized } from '../harness/job.mjs'
+import { job, progress, report, scratchFolder } from '../harness/job.mjs'
+import { RECORDS, largeFolder } from '../harness/large-folder.mjs'
 
-const [SENDS, RECORDS_EACH, PARTITIONS] = [sized(2500, 5), 400, 4]
 const PRINT_PEAK = 'data:text/javascript,process.on("exit",()=>console.log("peak",process.resourceUsage().maxRSS))'
 
 export async function measure() {
-  const dataDir = await scratchFolder()
-  progress('filling the folder')
-  const cluster = await (await nodePackage()).createCluster({ dataDir, topics: [`events:${PARTITIONS}`] })
-  const producer = cluster.kafka().producer()
-  const messages = Array.from({ length: RECORDS_EACH }, (_, at) => ({
-    partition: at % PARTITIONS,
-    value: randomBytes(1000),
-  }))
-  for (let sent = 0; sent < SENDS; sent++) await producer.send({ topic: 'events', messages })
-  await cluster.close()
+  const dataDir = await largeFolder()
   const rows = [await row('whole', dataDir)]
   rmSync(join(dataDir, 'broker-1/index'))
   rows.push(await row('without its index', dataDir))
@@ -32,7 +22,7 @@ async function row(name, dataDir) {
   const out = join(await scratchFolder(), 'salvaged.zip')
   const args = ['--import', PRINT_PEAK, join(job.dist, 'sdk/cli.js'), 'salvage', dataDir, out]
   const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
-  if (!stdout.includes(`records: ${SENDS * RECORDS_EACH},`)) throw new Error(stdout + stderr)
+  if (!stdout.includes(`records: ${RECORDS},`)) throw new Error(stdout + stderr)
   const sizes = [statSync(out).size, 1024 * Number(/^peak (\d+)/m.exec(stdout)?.[1])]
   rmSync(out)
   return [name, ...sizes.map((bytes) => whole(bytes / 1e6))]
