@@ -10,16 +10,14 @@ use js_sys::{Array, Float64Array, Object, Uint8Array};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use tabmq_base::types::{Offset, PartitionIndex, ProducerId, TopicName};
+use tabmq_base::types::{Offset, PartitionIndex, TopicName};
 use tabmq_client::{BatchCall, BatchClient, BatchReply, CopierCall, CopierReply, ReadBatches};
+use tabmq_files::copy::is_filler;
 use tabmq_files::{FileError, PartitionWriter, Piece, TopicReader};
 use tabmq_protocol::batch::batches;
 
 use super::client::{Engine, coded_object, set};
 use super::copier::CopierHost;
-
-/// The producer of the marker that a broker serves at the last offset of a hole.
-const FILLER: ProducerId = ProducerId(i64::MAX);
 
 #[wasm_bindgen]
 impl CopierHost {
@@ -111,7 +109,7 @@ impl PartitionExport {
                 self.had_gap.set(true);
                 end = end.max(watermark);
             }
-            if header.is_control() && header.producer_id == Some(FILLER) {
+            if is_filler(&header) {
                 self.holes.borrow().push(&Array::of2(&(expected.0 as f64).into(), &(next.0 as f64).into()));
             }
         }

@@ -1,9 +1,13 @@
 // Snapshots and exports of logs that are written, compacted and trimmed while they are read.
 import assert from 'node:assert/strict'
+import fs from 'node:fs'
+import { join } from 'node:path'
 import { strFromU8, unzipSync } from 'fflate'
 import { contentsOf, recordsOf } from '../../support/contents.mjs'
 import { open, sendTo, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { filesIn, scratch, valuesOf } from '../node/folder-tools.mjs'
+import { flipped } from './tools.mjs'
 
 const EAGER = { brokers: 1, config: { 'log.cleaner.backoff.ms': 20, 'log.retention.check.interval.ms': 50 } }
 const STILL = { brokers: 1, config: { 'log.cleaner.enable': false, 'log.retention.check.interval.ms': 3_600_000 } }
@@ -108,4 +112,30 @@ test('a topic gets the configs that it had from its brokers, but no retention th
   const { fresh, old } = (await contentsOf(copy)).topics
   assert.deepEqual(fresh.configs, { 'retention.ms': '86400000', 'max.message.bytes': '5000' })
   assert.deepEqual(old.configs, { ...fresh.configs, 'retention.ms': '-1' })
+})
+
+test('a snapshot goes on behind a hole and lists it, also when the loss is accepted', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {})
+  const dataDir = scratch(t)
+  const first = await open(t, { ...STILL, dataDir, topics: [spec('orders', { 'segment.bytes': 1024 })] })
+  // The hole is between two files of the snapshot.
+  for (const values of [['first'.padEnd(930)], ['rotten', 'too'], ['last']])
+    await sendTo(first.kafka().producer(), 'orders', ...values)
+  await first.close()
+  for (const path of filesIn(dataDir).map((name) => join(dataDir, name))) {
+    const bytes = fs.readFileSync(path)
+    if (bytes.includes('rotten')) fs.writeFileSync(path, flipped(bytes, bytes.indexOf('rotten')))
+  }
+  const [cluster, copy] = [await open(t, { ...STILL, dataDir }), await open(t, STILL)]
+  for (let round = 0; round < 2; round++) {
+    const { missing } = await copy.restore(await cluster.snapshot())
+    assert.deepEqual(missing, [{ topic: 'orders', partition: 0, from: 1, to: 3 }])
+    assert.deepEqual(
+      (await valuesOf(copy, 'orders')).map((value) => String(value).trim()),
+      ['first', 'last'],
+    )
+    await Promise.all([copy.reset(), cluster.acceptLoss()])
+  }
+  assert.equal((await copy.importTopic('orders', await cluster.exportTopic('orders'))).records, 2)
+  assert.match(warn.mock.calls.map((call) => call.arguments[0]).join(), /the export lacks .*: orders-0, offsets 1 to 2/)
 })

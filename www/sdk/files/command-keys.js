@@ -10,6 +10,6 @@ export const FILES = Symbol.for('tabmq.snapshotFiles')
 export class UnpackedSnapshot {
   /** @param {import('./topic-files.js').Files} files */
   constructor(files) {
-    this[FILES] = files
+    Object.assign(this, { [FILES]: files })
   }
 }

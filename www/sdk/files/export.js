@@ -19,9 +19,9 @@ const PAUSE_MS = 100
 /**
  * Takes the files of one partition.
  * @typedef {Object} Sink
- * @property {(pieces: [path: string, bytes: Uint8Array][]) => unknown} append a file ends when the next one begins
+ * @property {(pieces: [path: string, bytes: Uint8Array][]) => void | Promise<void>} append a file ends when the next one begins
  * @property {() => void} discard the brokers have deleted all that was appended so far
- * @property {(offsets: { start: number, end: number }) => unknown} end
+ * @property {(offsets: { start: number, end: number }) => void | Promise<void>} end
  */
 /** @typedef {Parameters<typeof withClients>[0]} Cluster */
 

@@ -32,7 +32,7 @@ export class SavedPartition {
     this.#pause = breaks(output.signal)
   }
 
-  /** @type {Sink['append']} */
+  /** @param {[path: string, bytes: Uint8Array][]} pieces */
   async append(pieces) {
     await this.#output.grow(pieces.reduce((sum, [, { length }]) => sum + length, 0))
     for (const [path, piece] of pieces) {
@@ -51,7 +51,7 @@ export class SavedPartition {
     this.#output.positions?.clear()
   }
 
-  /** @type {Sink['end']} */
+  /** @param {{ start: number, end: number }} offsets */
   async end({ start, end }) {
     await this.#writeFile()
     const [found] = this.#checked(() => this.#reader.finish()).partitions

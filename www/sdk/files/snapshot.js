@@ -119,7 +119,7 @@ export function takeSnapshot(cluster, given, holdQueues) {
       for (const topic of Object.keys(byTopic)) if (!saved.has(topic)) delete byTopic[topic]
     const topics = results.map(({ entry }) => entry)
     // The cluster also remembers holes that its logs were trimmed beyond.
-    const missing = merged([...results.flatMap(({ holes }) => holes), ...(cluster.losses?.() ?? [])])
+    const missing = merged([...results.flatMap(({ holes }) => holes), ...cluster.losses()])
     const contents = { topics, groups, positions: positions.within(saved), missing }
     const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, ...contents })
     for (const [path, bytes] of Object.entries(manifest)) await add(path, bytes.slice())
