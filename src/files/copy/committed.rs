@@ -66,6 +66,6 @@ impl Committed {
 }
 
 /// True for the batch that a broker of tabmq serves in place of records that damage has destroyed.
-pub(crate) fn is_filler(header: &BatchHeader) -> bool {
+pub fn is_filler(header: &BatchHeader) -> bool {
     header.is_control() && header.producer_id == Some(ProducerId(i64::MAX))
 }

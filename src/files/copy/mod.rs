@@ -7,7 +7,6 @@ mod packing;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use committed::is_filler;
-pub use committed::{Committed, Position};
+pub use committed::{Committed, Position, is_filler};
 pub use comparison::{Comparison, Difference, Goal, Outcome, Rules, Side, Step};
 pub use packing::{Chunk, Packing};
