@@ -17,6 +17,7 @@ use tabmq_queues::jms::fields;
 use tabmq_queues::settings::expiration;
 use tabmq_queues::{Export, Message, Record, Value, Waiting};
 
+use crate::partition::FILLER_PRODUCER;
 use crate::topics::to_message;
 
 const IS_PERSISTENT: u8 = 1;
@@ -51,6 +52,11 @@ pub fn load_batches(
         next = next.max(header.next_offset().0);
     }
     Ok(next)
+}
+
+/// True if one of these batches stands for records that damage has destroyed.
+pub fn has_hole(bytes: &Bytes) -> bool {
+    batches(bytes).flatten().any(|(header, _)| header.producer_id == Some(FILLER_PRODUCER))
 }
 
 /// Packs the messages of a queue, with the time that they have left as their expiration or `x-delay`. `user` is the only

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use wasm_bindgen::prelude::*;
 
 use tabmq_base::time::Instant;
-use tabmq_queue_server::export::{load_batches, pack_messages, pack_records};
+use tabmq_queue_server::export::{has_hole, load_batches, pack_messages, pack_records};
 use tabmq_queues::{Export, MessageId};
 
 #[wasm_bindgen]
@@ -82,6 +82,12 @@ impl JournalExport {
         let messages =
             self.export.messages(queue as u64, MessageId(from as u64), &mut read).map_err(|why| why.0)?;
         Ok(pack_messages(messages, is_delayed, Instant(now as u64), user.as_deref()))
+    }
+
+    /// True if one of these batches stands for records that damage has destroyed.
+    #[wasm_bindgen(js_name = hasHole)]
+    pub fn has_hole(batches: Vec<u8>) -> bool {
+        has_hole(&batches.into())
     }
 
     /// The records of one batch of a topic as messages, packed.

@@ -1,7 +1,7 @@
 // Migrations to a RabbitMQ-compatible broker. tests/package/migrate/rabbitmq.test.mjs runs them with tabmq as the target,
 // and compare.mjs with RabbitMQ.
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { createConnection } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { publishAll } from '../../../../www/sdk/node/migrate/rabbitmq/publisher.
 import { defer, tabmq, until } from '../../../support/node.mjs'
 import { seeded } from '../../../support/seeded.mjs'
 import { asRabbitMq43 } from './refusals.mjs'
-import { assertListed, bodies, clientOf, named, numbers, setUp, urlOf } from './support.mjs'
+import { assertListed, bodies, clientOf, named, numbers, openSource, setUp, urlOf } from './support.mjs'
 
 /** @typedef {(t: import('node:test').TestContext, target: import('./support.mjs').Target) => Promise<void>} Case */
 
@@ -84,7 +84,7 @@ export const MAIN = {
     )
     /** @type {{ name: string }[]} */ const queues = await api('GET', 'queues/half')
     assert.deepEqual(queues.map(({ name }) => name).sort(), ['audit', 'failures', 'orders', 'tabmq.migrate.progress'])
-    assert.equal(await client.count('tabmq.migrate.progress'), 1)
+    await until('one record is back', async () => (await client.count('tabmq.migrate.progress')) === 1)
   },
 }
 
@@ -456,7 +456,7 @@ export const MORE = {
     moved.sendToQueue('tabmq.migrate.progress', record)
     await moved.waitForConfirms()
     await assert.rejects(move(), /a newer tabmq has begun this migration/)
-    assert.equal(await moved.count('tabmq.migrate.progress'), 2)
+    await until('both records are back', async () => (await moved.count('tabmq.migrate.progress')) === 2)
     await moved.deleteQueue('tabmq.migrate.progress')
     await assert.rejects(move(), /its progress .* is gone/)
   },
@@ -483,6 +483,24 @@ export const MORE = {
     )
     await move()
     assert.deepEqual(envelopes(await moved.take('audit')), ['shop login again'])
+  },
+
+  async "a hole in a running source's journal is a loss"(t, target) {
+    const dataDir = await temporaryFolder(t)
+    const { source, move } = await setUp(t, target, 'hole', { dataDir })
+    await source.client.assertQueue('work')
+    for (const text of ['before', 'destroyed', 'after']) await source.client.send('', 'work', [text])
+    await source.cluster.close()
+    for (const name of (await readdir(dataDir, { recursive: true })).filter((name) => name.endsWith('.log'))) {
+      const text = await readFile(join(dataDir, name), 'latin1')
+      await writeFile(join(dataDir, name), text.replace('destroyed', 'Destroyed'), 'latin1')
+    }
+    const { listening, managementUrl } = await openSource(t, { dataDir })
+    const from = await connectKafka({ brokers: listening })
+    defer(t, () => from.close())
+    const options = { from, sourceManagementUrl: managementUrl }
+    await assert.rejects(move(options), /__queues': damage has destroyed records/)
+    assert.equal((await move({ ...options, allowLoss: true })).copied.messages, 2)
   },
 
   async 'a target that blocks publishers is reported'(t, target) {

@@ -99,7 +99,7 @@ export const RERUNS = {
     await source.client.send('', 'work', numbers(0, 3))
     await move()
     const moved = await connect()
-    const { queues } = JSON.parse(bodies(await moved.take('tabmq.migrate.progress'))[0])
+    const { queues } = JSON.parse(bodies(await moved.take('tabmq.migrate.progress', 1))[0])
     const [[key, { cursors }]] = Object.entries(queues)
     const state = { cursors, copied: 3, bytes: 3, held: 4 }
     const record = { version: 1, number: 9, isFull: true, queues: { [key]: state }, done: [] }

@@ -42,6 +42,7 @@ export class Backlog {
   /** @type {JournalExport} */ #journal
   /** @type {number | undefined} */ #file
   /** The ends of the topics, as they were first seen. @type {Map<string, string>} */ #ends = new Map()
+  #holes
   #reader
   #admin
   #signal
@@ -63,7 +64,8 @@ export class Backlog {
   }
 
   /** @param {import('../../../migrate/step.js').Source} source @param {AbortSignal} signal */
-  constructor({ kafka }, signal) {
+  constructor({ kafka, holes }, signal) {
+    this.#holes = holes
     this.#reader = new BatchReader(kafka)
     this.#admin = kafka.admin({ signal })
     this.#signal = signal
@@ -136,6 +138,7 @@ export class Backlog {
     /** By producer, whether its current transaction is aborted. @type {Map<number, boolean>} */ const open = new Map()
     for await (const { batch, bytes } of this.#batches(topic, partition, start, (next) => next < end)) {
       const { control, transactional, producerId, lastOffset } = batch
+      if (control && JournalExport.hasHole(bytes)) this.#holes.push({ topic, partition })
       if (control) open.delete(producerId)
       else if (transactional && !open.has(producerId)) {
         aborted ??= await this.#abortedTransactions(topic, { partition, start: Math.max(start, batch.baseOffset), end })
@@ -204,6 +207,7 @@ export class Backlog {
       if (isLive && Date.now() - began > TOMBSTONES_KEPT_MS)
         this.warnings.push('Reading the queues took minutes. Messages that were acked meanwhile may be copied too.')
       const repairs = reading(`the topic '${JOURNAL_TOPIC}'`, () => this.#journal.loaded())
+      if (repairs.length > 0) this.#holes.push({ topic: JOURNAL_TOPIC, partition: 0 })
       return this.warnings.push(...repairs.map((repair) => `The source's journal is damaged: ${repair}.`))
     }
   }
@@ -219,6 +223,7 @@ export class Backlog {
     for (let next; ;) {
       const request = { topic: JOURNAL_TOPIC, offset: next, signal: this.#signal }
       const { bytes, offset, highWatermark } = await this.#reader.fetch(request)
+      if (JournalExport.hasHole(bytes)) this.#holes.push({ topic: JOURNAL_TOPIC, partition: 0 })
       next = reading(`the topic '${JOURNAL_TOPIC}'`, () => this.#journal.load(bytes, offset))
       this.#flush()
       if (next >= highWatermark) return
