@@ -226,7 +226,7 @@ pub fn fetched(answer: Answer, from: i64) -> Result<Fetched, Failure> {
 }
 
 /// The producer of the markers that tabmq's brokers serve in place of lost records (`log/losses.rs`).
-const FILLER_PRODUCER: ProducerId = ProducerId(i64::MAX);
+pub(crate) const FILLER_PRODUCER: ProducerId = ProducerId(i64::MAX);
 
 /// What a Fetch has brought of one partition.
 #[derive(Debug, Clone)]
