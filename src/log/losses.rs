@@ -14,9 +14,7 @@ use super::open_transactions::AbortedTxn;
 use super::partition_log::PartitionLog;
 use tabmq_base::types::{Offset, ProducerEpoch, ProducerId};
 use tabmq_protocol::batch::{BatchHeader, batches, set_base_offset, set_leader_epoch};
-use tabmq_protocol::marker::TxnMarker;
-
-const FILLER_PRODUCER: ProducerId = ProducerId(i64::MAX);
+use tabmq_protocol::marker::{FILLER_PRODUCER, TxnMarker};
 
 /// See the file's head.
 pub trait Losses {

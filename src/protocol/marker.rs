@@ -14,6 +14,14 @@ const COMMIT: i16 = 1;
 /// A batch without a sequence number.
 const NO_SEQUENCE: i32 = -1;
 
+/// The producer of the markers that tabmq's brokers serve in place of lost records: see `log/losses.rs`.
+pub const FILLER_PRODUCER: ProducerId = ProducerId(i64::MAX);
+
+/// True for the marker at the last offset of a hole.
+pub fn is_filler(header: &BatchHeader) -> bool {
+    header.is_control() && header.producer_id == Some(FILLER_PRODUCER)
+}
+
 /// How a transaction ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TxnMarker {

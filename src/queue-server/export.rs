@@ -11,13 +11,13 @@ use bytes::{BufMut, Bytes};
 use tabmq_base::time::Instant;
 use tabmq_files::journal::Marker;
 use tabmq_protocol::batch::batches;
+use tabmq_protocol::marker::is_filler;
 use tabmq_protocol::records::decode_records;
 use tabmq_queues::codec::{write_long, write_properties, write_short, write_sized};
 use tabmq_queues::jms::fields;
 use tabmq_queues::settings::expiration;
 use tabmq_queues::{Export, Message, Record, Value, Waiting};
 
-use crate::partition::FILLER_PRODUCER;
 use crate::topics::to_message;
 
 const IS_PERSISTENT: u8 = 1;
@@ -56,7 +56,7 @@ pub fn load_batches(
 
 /// True if one of these batches stands for records that damage has destroyed.
 pub fn has_hole(bytes: &Bytes) -> bool {
-    batches(bytes).flatten().any(|(header, _)| header.producer_id == Some(FILLER_PRODUCER))
+    batches(bytes).flatten().any(|(header, _)| is_filler(&header))
 }
 
 /// Packs the messages of a queue, with the time that they have left as their expiration or `x-delay`. `user` is the only

@@ -3,12 +3,12 @@
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerId, ProducerId, TopicName, Uuid};
+use tabmq_base::types::{BrokerId, TopicName, Uuid};
 use tabmq_client::net::{Lane, Net, Tag};
 use tabmq_client::{ClientError, NetError};
 use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
 use tabmq_protocol::error::wire_name;
-use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::marker::{TxnMarker, is_filler};
 use tabmq_protocol::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use tabmq_protocol::messages::fetch_response::PartitionData;
@@ -225,9 +225,6 @@ pub fn fetched(answer: Answer, from: i64) -> Result<Fetched, Failure> {
     Fetched::new(data.ok_or_else(Failure::incomplete)?, from)
 }
 
-/// The producer of the markers that tabmq's brokers serve in place of lost records (`log/losses.rs`).
-pub(crate) const FILLER_PRODUCER: ProducerId = ProducerId(i64::MAX);
-
 /// What a Fetch has brought of one partition.
 #[derive(Debug, Clone)]
 pub struct Fetched {
@@ -258,7 +255,7 @@ impl Fetched {
             };
             fetched.next = fetched.next.max(header.next_offset().0);
             let batch = bytes.slice(range);
-            fetched.is_hole |= header.producer_id == Some(FILLER_PRODUCER);
+            fetched.is_hole |= is_filler(&header);
             if !header.is_control() && !aborted.has(&header) {
                 fetched.batches.push((header, batch));
             } else if TxnMarker::read(&header, &batch).is_some() {

@@ -12,9 +12,9 @@ use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::types::{Offset, PartitionIndex, TopicName};
 use tabmq_client::{BatchCall, BatchClient, BatchReply, CopierCall, CopierReply, ReadBatches};
-use tabmq_files::copy::is_filler;
 use tabmq_files::{FileError, PartitionWriter, Piece, TopicReader};
 use tabmq_protocol::batch::batches;
+use tabmq_protocol::marker::is_filler;
 
 use super::client::{Engine, coded_object, set};
 use super::copier::CopierHost;

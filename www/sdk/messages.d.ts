@@ -18,8 +18,8 @@ export type ToBroker =
    */
   | { type: 'connectClient'; host: string; reached?: string | undefined }
   /** With a port that brings further connections: see node/ports/acceptors.js. */
-  | { type: 'hideQueueTopics'; streams: string[] }
   | { type: 'addAcceptor' }
+  | { type: 'hideQueueTopics'; streams: string[] }
   /** The TCP port of each broker, and the host of those that advertise one, by id, on one listener (by default 0). */
   | { type: 'advertise'; ports: [number, number][]; hosts?: [number, string][]; listener?: number }
   /** The users of `listen`. The salts of their SCRAM credentials are derived from the random `saltKey`. */

@@ -5,10 +5,10 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use tabmq_base::types::{Offset, ProducerId};
+use tabmq_base::types::Offset;
 use tabmq_protocol::Aborted;
 use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
-use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::marker::{TxnMarker, is_filler};
 use tabmq_protocol::records::{Record, decode_records};
 
 /// Offsets that correspond in a partition and its copy.
@@ -63,9 +63,4 @@ impl Committed {
         records.retain(|record| self.offsets.contains(&record.offset));
         Ok(records)
     }
-}
-
-/// True for the batch that a broker of tabmq serves in place of records that damage has destroyed.
-pub fn is_filler(header: &BatchHeader) -> bool {
-    header.is_control() && header.producer_id == Some(ProducerId(i64::MAX))
 }

@@ -7,6 +7,6 @@ mod packing;
 #[cfg(test)]
 mod tests;
 
-pub use committed::{Committed, Position, is_filler};
+pub use committed::{Committed, Position};
 pub use comparison::{Comparison, Difference, Goal, Outcome, Rules, Side, Step};
 pub use packing::{Chunk, Packing};

@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use bytes::{Buf, Bytes};
 use tabmq_protocol::batch::{BatchError, batches};
 use tabmq_protocol::checksum::crc32c;
+use tabmq_protocol::marker::is_filler;
 use tabmq_protocol::records::{Record, decode_records};
 
 use super::definitions::{self, Queue};
 use super::marker::{FENCE_KEY, Marker};
-use crate::copy::is_filler;
 use crate::positions::QueuePosition;
 
 const CONTENT: u8 = 16;
