@@ -31,4 +31,4 @@ pub use journal::Damage;
 pub use protocol::{Peer, ProtocolKind};
 pub use server::Server;
 pub use sockets::CONNECTIONS_MAX;
-pub use tabmq_queues::{PortUsers, Separation};
+pub use tabmq_queues::{Limited, Limits, PortUsers, Separation};

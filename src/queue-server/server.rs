@@ -12,7 +12,7 @@ use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::ClientOptions;
 use tabmq_client::net::Net;
-use tabmq_queues::{ConnectionId, Name, PortUsers, Queues, Separation};
+use tabmq_queues::{ConnectionId, Limited, Limits, Name, PortUsers, Queues, Separation};
 
 use crate::brokers::{Brokers, Owner, renumbered};
 use crate::host::{Input, Options, Output, Sharing, SocketId, State};
@@ -69,6 +69,7 @@ pub struct Server {
     alarm: Option<Block>,
     /// Sockets get odd connection ids, and requests even ones.
     connections: u64,
+    limits: Limits,
     is_tracing: bool,
     is_recording: bool,
     is_separate: bool,
@@ -83,6 +84,12 @@ impl Separation for Server {
 
     fn kept_topics(&self) -> Vec<Name> {
         self.queues.as_ref().map(Queues::kept_topics).unwrap_or_default()
+    }
+}
+
+impl Limited for Server {
+    fn set_limits(&mut self, limits: Limits) {
+        self.limits = limits;
     }
 }
 
@@ -114,6 +121,7 @@ impl Server {
             requests: Requests::default(),
             alarm: None,
             connections: 0,
+            limits: Limits::new(None, None),
             is_tracing: false,
             is_recording: false,
             is_separate: false,
@@ -354,6 +362,7 @@ impl Server {
                 && let Some(queues) = self.journal.load(now, &mut self.net)?
             {
                 let queues = self.queues.insert(queues);
+                queues.set_limits(self.limits);
                 queues.set_tracing(self.is_tracing);
                 queues.set_recording(self.is_recording);
                 if self.is_separate {

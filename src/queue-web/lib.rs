@@ -15,7 +15,8 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
 use tabmq_queue_server::{
-    Input, Options, Output, Peer, PortUsers, ProtocolKind, Separation, Server, Sharing, SocketId,
+    Input, Limited, Limits, Options, Output, Peer, PortUsers, ProtocolKind, Separation, Server, Sharing,
+    SocketId,
 };
 
 pub use export::JournalExport;
@@ -89,6 +90,13 @@ impl QueueServer {
     #[wasm_bindgen(js_name = keptTopics)]
     pub fn kept_topics(&self) -> Vec<String> {
         self.server.kept_topics().iter().map(|topic| topic.to_string()).collect()
+    }
+
+    /// Takes the limits of a `rabbitmq.conf`. Call it before the first turn.
+    #[wasm_bindgen(js_name = setLimits)]
+    pub fn set_limits(&mut self, max_message_size: Option<usize>, consumer_timeout_ms: Option<f64>) {
+        let timeout = consumer_timeout_ms.map(|ms| Duration::from_millis(ms as u64));
+        self.server.set_limits(Limits::new(max_message_size, timeout));
     }
 
     /// True while a sharing server would take the journal, and waits for `admit` or `decline`.

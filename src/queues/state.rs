@@ -17,8 +17,8 @@ use crate::trace::Trace;
 use crate::vhost::Vhost;
 use crate::warnings::Warnings;
 use crate::{
-    ConnectionId, ConsumerId, Counters, MessageId, Name, Options, Output, ReaderId, SessionId, TopicRequest,
-    User,
+    ConnectionId, ConsumerId, Counters, Limits, MessageId, Name, Options, Output, ReaderId, SessionId,
+    TopicRequest, User,
 };
 
 /// See the crate's head.
@@ -26,6 +26,7 @@ use crate::{
 pub struct Queues {
     pub(crate) now: Instant,
     pub(crate) rng: Rng,
+    pub(crate) limits: Limits,
     pub(crate) store: Store,
     pub(crate) loading: Loading,
     /// What loading has made in place of lost definitions, in words.
@@ -58,6 +59,7 @@ impl Queues {
         Self {
             now,
             rng: Rng::new(options.seed),
+            limits: Limits::new(None, None),
             store: Store::new(options.cache_bytes),
             loading: Loading::default(),
             repairs: Vec::new(),

@@ -1,7 +1,6 @@
 //! Serving a queue: expiry, deliveries, length limits and dead letters, in this order.
 
 use bytes::Bytes;
-use tabmq_base::time::Duration;
 
 use super::publish::{Origin, Placed};
 use crate::death::{Death, dead_letter, is_cycle, unrejected_deaths};
@@ -17,8 +16,6 @@ use crate::traffic::Occasion;
 use crate::vhost::delay;
 use crate::{ConsumerId, DeathReason, DeliveryId, DropReason, Message, Queues, SessionId, Value};
 
-/// The longest wait for an ack, unless the queue says otherwise.
-pub(super) const CONSUMER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// The most copies of dead letters and due messages that are made, and entries that are passed over, at one time of the clock, by all
 /// calls together. The rest follows when the clock has moved, so that other clients get their turns.
 pub(super) const ROUTED_ON_MAX: usize = 4096;
@@ -200,7 +197,7 @@ impl Queues {
         queue.hold(entry);
         self.agenda.delivered_at = self.now;
         self.agenda.dispatched += 1;
-        let timeout = queue.settings.consumer_timeout.unwrap_or(CONSUMER_TIMEOUT);
+        let timeout = queue.settings.consumer_timeout.unwrap_or(self.limits.consumer_timeout);
         let deadline = if needs_ack && session.credit.is_none() { self.now + timeout } else { NEVER };
         let is_limited = needs_ack && consumer.is_some() && queue.settings.kind == QueueType::Classic;
         session.limited += u32::from(is_limited);

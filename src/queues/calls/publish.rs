@@ -20,8 +20,6 @@ use crate::{
     SessionId, Value, death,
 };
 
-/// The most bytes of a body.
-const BODY_BYTES_MAX: usize = 16 << 20;
 /// The most bytes of a body that the trace shows.
 const TRACED_BYTES: usize = 64;
 
@@ -158,7 +156,7 @@ impl Queues {
     fn check_message(&self, session: &Session, vhost: &Vhost, message: &Message) -> Result<(), Error> {
         let (client, properties) = (&session.client, &message.properties);
         let resource = exchange_named(&client.vhost, &message.exchange);
-        check_body(message)?;
+        check_body(message, self.limits.body_bytes)?;
         check_length("the routing key", &message.routing_key)?;
         if session.permitted.as_ref() != Some(&message.exchange) {
             vhost.permit(client, Access::Write, resource)?;
@@ -337,10 +335,10 @@ impl Queues {
     }
 }
 
-pub(super) fn check_body(message: &Message) -> Result<(), Error> {
+pub(super) fn check_body(message: &Message, most: usize) -> Result<(), Error> {
     match message.body.len() {
-        ..=BODY_BYTES_MAX => Ok(()),
-        size => refuse(format!("message size {size} is larger than configured max size {BODY_BYTES_MAX}")),
+        size if size <= most => Ok(()),
+        size => refuse(format!("message size {size} is larger than configured max size {most}")),
     }
 }
 

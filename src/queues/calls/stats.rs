@@ -6,7 +6,6 @@
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 
-use super::dispatch::CONSUMER_TIMEOUT;
 use crate::queue::{Queue, Role};
 use crate::session::Session;
 use crate::stats::{Counts, SessionMode, Stat, Stats, Tuning, next_sample};
@@ -48,7 +47,7 @@ impl Queues {
     pub fn consumer_timeout(&self, vhost: &str, queue: &str) -> Duration {
         self.lookup(vhost, queue)
             .and_then(|queue| queue.settings.consumer_timeout)
-            .unwrap_or(CONSUMER_TIMEOUT)
+            .unwrap_or(self.limits.consumer_timeout)
     }
 
     /// The bytes of a connection, and what it has negotiated if its protocol does that.

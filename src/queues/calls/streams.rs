@@ -1,7 +1,6 @@
 //! Kafka's topics: as streams, and as the sources of queues with `x-kafka-topic`.
 
 use super::checks::refuse;
-use super::dispatch::CONSUMER_TIMEOUT;
 use super::outputs::{STREAM_OFFSET, without_bcc};
 use super::publish::Origin;
 use super::separation::SEPARATE;
@@ -424,7 +423,7 @@ impl Queues {
             return self.ask_stream(id);
         }
         consumer.unacked += 1;
-        let timeout = queue.settings.consumer_timeout.unwrap_or(CONSUMER_TIMEOUT);
+        let timeout = queue.settings.consumer_timeout.unwrap_or(self.limits.consumer_timeout);
         let (mut message_id, deadline) = (MessageId(delivery.0), self.now + timeout);
         if self.trace.is_watched() {
             message_id = self.trace.appends.identify(queue_id, (partition, offset), message, message_id);

@@ -2,7 +2,6 @@
 
 use tabmq_base::time::{Duration, Instant, earliest};
 
-use super::dispatch::CONSUMER_TIMEOUT;
 use crate::entry::NEVER;
 use crate::shovel::ShovelId;
 use crate::state::Timer;
@@ -77,7 +76,7 @@ impl Queues {
             "delivery acknowledgement on channel {} timed out. Timeout value used: {} ms. This timeout value can be \
              configured, see consumers doc guide to learn more",
             id.number,
-            timeout.unwrap_or(CONSUMER_TIMEOUT).as_millis() as u64
+            timeout.unwrap_or(self.limits.consumer_timeout).as_millis() as u64
         );
         self.fail(id, ErrorKind::PreconditionFailed.because(text));
     }

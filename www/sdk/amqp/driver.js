@@ -51,7 +51,7 @@ export class Driver {
    * @param {Extract<import('./messages.js').ToWorker, { type: 'open' }>} options @param {WebAssembly.Memory} memory
    * @param {(message: FromWorker, transfer?: Transferable[]) => void} post
    */
-  constructor({ journal, cacheBytes, isSeparate = false }, memory, post) {
+  constructor({ journal, cacheBytes, limits, isSeparate = false }, memory, post) {
     this.#memory = memory
     this.#post = post
     const take = this.#take.bind(this)
@@ -68,6 +68,7 @@ export class Driver {
     this.#sharing = sharing && new Sharing(take, post)
     this.#brokers.wasReached = sharing?.isPatient ?? false
     this.#server = new QueueServer(now(), hosts, ports, seed, cacheBytes, this.#sink(), shared)
+    if (limits) this.#server.setLimits(limits.max_message_size, limits.consumer_timeout)
     if (isSeparate) this.#server.separateFromKafka()
     this.#owesKeptTopics = isSeparate
     this.#take((server, at) => server.tick(at))

@@ -121,6 +121,8 @@ export interface Link {
   /** Calls `changed` with false when the cluster's owner is gone, and with true when there is a new one. */
   watch(changed: (hasOwner: boolean) => void): () => void
   journal(): Journal
+  /** The command takes them from a RabbitMQ service, in bytes and ms. */
+  limits?: { max_message_size?: number; consumer_timeout?: number }
   /** The command sets it if the queues and Kafka must not reach each other's data. */
   isSeparate?: boolean
   /** Keeps the journal and the streams from Kafka's ports. `streams`: the topics with ordinary names. */
@@ -160,6 +162,7 @@ export type ToWorker =
       module: WebAssembly.Module
       journal: Journal
       cacheBytes: number
+      limits?: Link['limits']
       isSeparate?: boolean
     }
   /** With the server's end of a client's connection. */

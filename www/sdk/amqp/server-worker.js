@@ -66,8 +66,16 @@ export class ServerWorker {
       this.#lose({ cause: 'crashed', reason: event.message })
     }
     worker.onmessage = ({ data }) => this.#heard(data)
-    const { isSeparate } = this.#link
-    this.#send({ type: 'open', version: QUEUES_VERSION, module, journal: this.#link.journal(), cacheBytes, isSeparate })
+    const { isSeparate, limits } = this.#link
+    this.#send({
+      type: 'open',
+      version: QUEUES_VERSION,
+      module,
+      journal: this.#link.journal(),
+      cacheBytes,
+      isSeparate,
+      limits,
+    })
   }
 
   /** @param {import('./messages.js').FromWorker | { type: 'failed' }} message */

@@ -191,6 +191,7 @@ async function runCluster() {
     (await snapshot.restore(cluster, { onProgress: ({ topic }) => loadedTopics.add(topic) }).catch(unlessLoaded))
   /** @type {import('../../amqp/messages.js').Link} */ const link = Object(cluster)[QUEUE_LINK]
   link.isSeparate = isSeparate
+  link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())
   if (isSeparate || hasLocalGuest) link.hideTopics?.([])
   const hasQueues = decided.some(({ isOpen }) => isOpen) || (decided.length > 0 && (await hasJournal(cluster)))
   // Before Kafka's ports open, because the queue server names further topics to hide.

@@ -34,6 +34,22 @@ export const isHarmless = (key) =>
 /** @param {Service} service */
 export const rabbitmqSettings = (service) => read(service).settings
 
+/** The largest values, in bytes and ms. */
+const LIMITS = { max_message_size: 16 << 20, consumer_timeout: 10 ** 12 }
+
+/** Takes the queue server's limits out of the settings. @param {string} name @param {Map<string, string>} settings @param {string[]} warnings */
+export function takeLimits(name, settings, warnings) {
+  /** @type {Record<string, number>} */ const limits = {}
+  for (const [key, most] of Object.entries(LIMITS)) {
+    const text = settings.get(key)
+    const value = key === 'consumer_timeout' && (text === 'undefined' || text === 'false') ? most : Number(text)
+    if (!settings.delete(key)) continue
+    if (Number.isInteger(value) && value > 0 && value <= most) limits[key] = value
+    else warnings.push(`ignored ${key} of ${name}, which must be from 1 to ${most} here`)
+  }
+  return limits
+}
+
 /** Why the service may ask for a login or TLS that its settings don't show. @param {Service} service */
 export const rabbitmqDoubts = (service) => [
   ...service.doubts,

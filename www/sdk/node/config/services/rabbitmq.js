@@ -3,7 +3,7 @@ import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { pairIn } from './certificates.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
 import { ALL, accountsOf, declaredBy } from './rabbitmq-commands.js'
-import { isHarmless, rabbitmqSettings } from './rabbitmq-conf.js'
+import { isHarmless, rabbitmqSettings, takeLimits } from './rabbitmq-conf.js'
 import { jsonOf, localDefinitions, usersIn } from './rabbitmq-definitions.js'
 import { isUsualGuest, loginDoubts } from './rabbitmq-users.js'
 import { changeOf } from './setup-commands.js'
@@ -112,6 +112,7 @@ export function rabbitmqService(service, context) {
     warnings.push(`${name} has no password for its default user, so the password is guest`)
   if (context.hasUsers) warnings.push(...doubts.map((cause) => `${name} may lack users or settings, because ${cause}`))
 
+  const limits = takeLimits(name, settings, warnings)
   const isUsed = (/** @type {string} */ key) =>
     OTHER_KEYS.test(key) || DEFINITIONS_KEYS.includes(key) || PORTS.some(([, pattern]) => pattern.test(key))
   const idle = [...settings.keys()].filter((key) => !isUsed(key) && !isHarmless(key))
@@ -127,6 +128,7 @@ export function rabbitmqService(service, context) {
     definitions: [...asFile(name, own), ...definitions],
     login: isOpen ? undefined : loginWith(secrets) + authorities.join(),
     doubts,
+    limits,
     created: [...(isDefined ? [] : added.map((one) => ({ ...one, vhost }))), ...accounts.lists.users],
     admitsGuest: guest !== undefined,
     skippedPorts,

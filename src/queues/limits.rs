@@ -1,0 +1,38 @@
+//! The limits that a host can take from a `rabbitmq.conf`.
+
+use tabmq_base::time::Duration;
+
+use crate::Queues;
+
+/// They are not stored, so a host sets them at each start.
+#[derive(Debug, Clone, Copy)]
+pub struct Limits {
+    pub(crate) body_bytes: usize,
+    /// The longest wait for an ack, unless the queue says otherwise.
+    pub(crate) consumer_timeout: Duration,
+}
+
+impl Limits {
+    /// The most bytes of a body, whatever the host sets.
+    pub(crate) const BODY_BYTES_MAX: usize = 16 << 20;
+
+    /// `None` means RabbitMQ's default. Neither limit applies to ActiveMQ's clients.
+    pub fn new(max_message_size: Option<usize>, consumer_timeout: Option<Duration>) -> Self {
+        Self {
+            body_bytes: max_message_size.unwrap_or(usize::MAX).min(Self::BODY_BYTES_MAX),
+            consumer_timeout: consumer_timeout.unwrap_or(Duration::from_secs(30 * 60)),
+        }
+    }
+}
+
+/// For hosts. It is a trait so that the released types get no new methods.
+pub trait Limited {
+    /// Call it before the first turn.
+    fn set_limits(&mut self, limits: Limits);
+}
+
+impl Limited for Queues {
+    fn set_limits(&mut self, limits: Limits) {
+        self.limits = limits;
+    }
+}
