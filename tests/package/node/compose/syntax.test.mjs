@@ -1,6 +1,7 @@
 // Compose's file format, from files to a plan. No cluster starts.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { inspect } from 'node:util'
 import { parseEnvFile } from '../../../../www/sdk/node/config/compose/env-file.js'
 import { interpolate } from '../../../../www/sdk/node/config/compose/interpolate.js'
 import { publishedPorts } from '../../../../www/sdk/node/config/compose/ports.js'
@@ -182,7 +183,6 @@ test('a mistake is named without its value', (t) => {
     [`${K}environment:\n      A: !hunter2`, /^ignored the YAML tag in line 5/],
     [`${K}environment:\n      A: &hunter2`, /^line 5 has an anchor without a value/],
     [`${K}env_file: dir`, /env_file .*dir of s is not a file/],
-    [`${K}environment: { ${SASL}, KAFKA_OPTS: -Djava.security.auth.login.config=/j }`, /JAAS file \/j of s/],
     [
       `${K}environment: { ${SASL}, KAFKA_SASL_JAAS_CONFIG: 'M user_${'u'.repeat(300)}=hunter2' }`,
       /user u{40}: a name must/,
@@ -192,11 +192,18 @@ test('a mistake is named without its value', (t) => {
     [`${MQ}volumes: [./dir:/etc/rabbitmq/definitions.json]`, /^s mounts .*dir, which is not a file$/],
     [
       `${MQ}environment: { RABBITMQ_DEFAULT_USER: a, RABBITMQ_DEFAULT_PASS_FILE: /run/secrets/p }\n    secrets: [p]\nsecrets: { p: { file: gone } }`,
-      /gone, which is missing\nignored RABBITMQ_DEFAULT_PASS_FILE of s.*\n.*the password is guest$/,
+      /gone, which is missing$/,
     ],
   ])) {
     const warnings = planned(t, { 'compose.yml': text, 'dir/a': '' }, given).warnings.join('\n')
     assert.match(warnings, warning)
     assert.doesNotMatch(warnings, /hunter2/)
   }
+})
+
+test('a missing file with passwords is the cause that a service gives for its closed ports', (t) => {
+  const k = kafka({ KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092', KAFKA_OPTS: '-Djava.security.auth.login.config=/j' })
+  assert.match(inspect(withServices(t, { k }).brokers, { depth: 9 }), /its JAAS file \/j is missing/)
+  const mq = { image: 'rabbitmq', environment: { RABBITMQ_DEFAULT_PASS_FILE: '/p' } }
+  assert.match(withServices(t, { mq }).queueServices[0].doubts.join(), /RABBITMQ_DEFAULT_PASS_FILE is missing/)
 })
