@@ -16,14 +16,12 @@ use tabmq_effects::Turn;
 use tabmq_log::Damaged;
 use tabmq_protocol::ErrorCode;
 
-use super::loss::Missing;
 use super::partition::Role;
 use super::replicas::Replicas;
 use super::spec::PartitionSpec;
 
-/// Reports a replica that starts empty, because its storage is lost.
+/// Reports a partition that starts empty, because the lost storage had its only replica.
 pub(super) fn storage_was_lost(spec: &PartitionSpec, turn: &mut Turn<'_>) {
-    Missing::All.report(turn, spec.log_id(), &spec.tp, spec.replicas.len());
     if spec.replicas.len() == 1 {
         let (TopicPartition { topic, partition }, end) = (spec.tp.clone(), Offset::ZERO);
         let why =

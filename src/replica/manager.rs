@@ -175,6 +175,7 @@ impl ReplicaManager {
             partition.damage.has_lost_end |= self.has_lost_storage;
             if self.has_lost_storage {
                 damage::storage_was_lost(spec, turn);
+                loss::Missing::All.report(turn, id, &spec.tp, spec.replicas.len());
             }
             self.replicas.partitions.insert(id, partition);
         }
