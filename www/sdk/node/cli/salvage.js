@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import { dirname, join, sep } from 'node:path'
 import { getSystemErrorMap, parseArgs } from 'node:util'
 import { JOURNAL_TOPIC } from '../../base/index.js'
+import { rename } from '../folder/rename.js'
 import { refuse } from './arguments.js'
 
 const HELP = `Writes everything that is readable in a data folder into a snapshot, and lists what is missing. The folder is not changed.
@@ -107,6 +108,6 @@ async function save(dataDir, out) {
   })
   fs.fsyncSync(file)
   fs.closeSync(file)
-  fs.renameSync(partial, out)
+  rename(partial, out)
   return { ...report, hasQueues }
 }
