@@ -6,8 +6,7 @@ use tabmq_base::types::BrokerId;
 use tabmq_protocol::messages::{self, FindCoordinatorRequest};
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-use super::error::may_pass;
-use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, TransactionProtocol};
+use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, TransactionProtocol, may_pass};
 use super::{ClientError, NetError, Resource};
 
 /// Up to this version FindCoordinator names a single key.

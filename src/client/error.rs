@@ -62,11 +62,6 @@ impl Reaction {
     }
 }
 
-/// True if a lookup or a heartbeat is repeated after this error. UNKNOWN_SERVER_ERROR does not say that it will last.
-pub(crate) fn may_pass(error: ErrorCode) -> bool {
-    error.is_retriable() || error == ErrorCode::UnknownServerError
-}
-
 /// The kind of a failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FailureKind {

@@ -17,9 +17,9 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::super::coordinator::Turn;
-use super::super::error::{Reaction, may_pass};
+use super::super::error::Reaction;
 use super::super::membership::Member;
-use super::super::net::{Lane, RETRY, Tag};
+use super::super::net::{Lane, RETRY, Tag, may_pass};
 use super::super::{CallId, ClientError, FailureKind, NetError, Resource, wire_topic};
 use super::Out;
 use super::api::{ConsumerEvent, ConsumerReply};

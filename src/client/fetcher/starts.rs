@@ -8,8 +8,7 @@ use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListO
 use tabmq_protocol::messages::{self, ListOffsetsRequest};
 use tabmq_protocol::{ErrorCode, Response};
 
-use super::super::error::may_pass;
-use super::super::net::{Lane, Net, RETRY, Tag};
+use super::super::net::{Lane, Net, RETRY, Tag, may_pass};
 use super::super::{ClientError, NetError, wire_topic};
 use super::options::FetchOptions;
 use super::positions::{Position, Positions};

@@ -32,8 +32,8 @@ use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes};
 
 use super::super::assignor::{Assignment, Assignor, Strategy};
 use super::super::coordinator::Turn;
-use super::super::error::{Reaction, may_pass};
-use super::super::net::{Lane, RETRY, Tag};
+use super::super::error::Reaction;
+use super::super::net::{Lane, RETRY, Tag, may_pass};
 use super::super::{ClientError, NetError};
 use super::incremental::without;
 use super::leader::{Division, LastCounts};

@@ -3,7 +3,10 @@
 use tabmq_base::sorted::SortedMap;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
-use super::super::error::may_pass;
+/// True if a lookup or a heartbeat is repeated after this error. UNKNOWN_SERVER_ERROR does not say that it will last.
+pub(crate) fn may_pass(error: ErrorCode) -> bool {
+    error.is_retriable() || error == ErrorCode::UnknownServerError
+}
 
 /// See the file's head.
 #[derive(Debug, Clone, Default)]

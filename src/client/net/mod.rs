@@ -30,6 +30,7 @@ use timeouts::Timeouts;
 use versions::{FEATURES_VERSION, Features, Versions, api_versions};
 
 pub use backoff::{Backoff, Pace, RETRY};
+pub(crate) use errors::may_pass;
 pub use metadata::{PartitionMeta, TopicMeta};
 pub use versions::{TransactionProtocol, lack};
 

@@ -1,11 +1,8 @@
 //! Keeps the queues apart from Kafka's topics, for a host whose queues have other logins than its brokers.
 
-use super::streams::is_plain_topic;
+use super::streams::{SEPARATE, is_plain_topic};
 use crate::queue::Role;
 use crate::{Name, Queues, ReaderId, TopicRequest};
-
-pub(super) const SEPARATE: &str =
-    "Kafka's topics are separate from the queues here, because their logins differ";
 
 /// For hosts. It is a trait so that the released types get no new methods.
 pub trait Separation {

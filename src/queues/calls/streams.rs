@@ -3,7 +3,6 @@
 use super::checks::refuse;
 use super::outputs::{STREAM_OFFSET, without_bcc};
 use super::publish::Origin;
-use super::separation::SEPARATE;
 use crate::entry::QueueId;
 use crate::queue::{Positions, Queue, Role, Source};
 use crate::session::{Held, Outgoing, Pending};
@@ -24,6 +23,9 @@ const CREDIT_MAX: u32 = 256;
 const SOURCE_WINDOW: (u64, u64) = (10_000, 64 << 20);
 /// Nor while this many bytes are not committed.
 const SOURCE_UNCOMMITTED_BYTES: usize = 8 << 20;
+
+pub(super) const SEPARATE: &str =
+    "Kafka's topics are separate from the queues here, because their logins differ";
 
 /// True for the name of a topic that is a stream of `/`: valid in Kafka, not internal, and not that of another stream's topic.
 pub(super) fn is_plain_topic(name: &str) -> bool {
