@@ -13,7 +13,7 @@ const CHANGES = {
   moved: (path) => fs.renameSync(path, `${path}.trash`),
   'replaced by a copy': (path) => {
     fs.cpSync(path, `${path}.copy`, { recursive: true, filter: (name) => !/lock-|reserve/.test(name) })
-    remove(path)
+    CHANGES.moved(path)
     fs.renameSync(`${path}.copy`, path)
   },
 }

@@ -138,9 +138,8 @@ export class BrokerFiles {
 
   /** A descriptor takes writes even after its file was deleted or replaced. @param {number} file @param {number} descriptor */
   #isDeleted(file, descriptor) {
-    const path = this.#path(file)
-    // Some file systems count no links at all.
-    return !fs.existsSync(path) || (fs.fstatSync(descriptor).nlink === 0 && fs.statSync(path).nlink > 0)
+    const named = fs.statSync(this.#path(file), { throwIfNoEntry: false })
+    return named?.ino !== fs.fstatSync(descriptor).ino
   }
 
   /** Closes all but the most recently used files. @param {number} count */
