@@ -364,7 +364,9 @@ impl Commits {
             }
             Some(failure) if is_elsewhere(failure) => turn.coordinator.lost(turn.now),
             // No call would hear of it, and the records would be read again without a word.
-            Some(failure) if failure.reaction() == Reaction::Stop && call.is_none() => {
+            Some(failure)
+                if failure.reaction().is_fatal() && !error.is_some_and(may_pass) && call.is_none() =>
+            {
                 (self.interval, self.failure) = (None, Some(failure.clone()));
             }
             Some(failure)
