@@ -106,6 +106,7 @@ pub fn admits_administrator(port: &PortUsers, queues: &Queues, user: &str, passw
     let is_administrator =
         |it: &User| it.has_password(password) && it.tags.iter().any(|tag| tag == "administrator");
     port.0.is_empty()
+        && !password.is_empty()
         && (user != "guest" || password != b"guest")
         && queues.user(user).is_some_and(is_administrator)
 }

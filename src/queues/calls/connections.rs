@@ -19,7 +19,8 @@ pub(super) fn sessions_of(connection: ConnectionId) -> RangeInclusive<SessionId>
 impl Queues {
     /// True if this user exists and has this password.
     pub fn authenticate(&self, user: &str, password: &[u8]) -> bool {
-        self.users.get(user).is_some_and(|user| user.has_password(password))
+        // As in RabbitMQ, where a user with an empty password can log in only with a certificate.
+        !password.is_empty() && self.users.get(user).is_some_and(|user| user.has_password(password))
     }
 
     /// Opens a connection. `NotAllowed` if the virtual host is missing or not the user's.

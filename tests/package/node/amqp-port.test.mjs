@@ -18,6 +18,8 @@ test('amqplib publishes and consumes through the port, until the cluster closes 
   assert.ok(body.equals(await take(channel)))
   const [{ name }] = (await api(managementUrl, 'connections')).body
   assert.equal(name, `127.0.0.1:${socket.localPort} -> 127.0.0.1:${socket.remotePort}`)
+  assert.equal((await api(managementUrl, 'users/blank', 'PUT', { password: '', tags: 'administrator' })).status, 201)
+  await assert.rejects(client(t, amqpUrl.replace('//', '//blank:@')), /403 \(ACCESS-REFUSED\)/)
   await cluster.close()
   assert.match(String(await closed), /320 \(CONNECTION-FORCED\)/)
   await assert.rejects(client(t, amqpUrl), { code: 'ECONNREFUSED' })
