@@ -173,7 +173,8 @@ impl Queues {
         {
             let text = format_args!(
                 "policy '{name}' applies to {resource} as it did in tabmq 0.3.0, so that no messages are dropped. RabbitMQ \
-                 would apply it differently. Add a policy for {kind} queues alone, then delete this one."
+                 would apply it differently. Before you delete it, add one with a higher priority and only the keys of {kind} \
+                 queues, and check that the queue uses it."
             );
             self.warnings.add("old policies", format!("{kind} {} {name}", queue.vhost), text);
         }
