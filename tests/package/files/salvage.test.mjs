@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { createCluster, salvage } from '../../../dist/sdk/node.js'
+import { pack, unpack } from '../../../www/sdk/archive.js'
 import { contentsOf } from '../../support/contents.mjs'
 import { fromRoot, open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { seeded } from '../../support/seeded.mjs'
@@ -73,6 +74,14 @@ const withDamaged = (files, text) =>
     Buffer.from(bytes.toString('latin1').replaceAll(text, `?${text.slice(1)}`), 'latin1'),
   ])
 
+/** Salvage starts no brokers, so it does not know the configs that topics have from them. */
+function withoutInherited(snapshot) {
+  const files = unpack('snapshot.zip', snapshot)
+  const manifest = JSON.parse(Buffer.from(files['manifest.json']).toString())
+  for (const topic of manifest.topics) topic.inherited = {}
+  return pack({ ...files, 'manifest.json': Buffer.from(JSON.stringify(manifest)) })
+}
+
 async function restored(t, file) {
   const cluster = await open(t, ONE)
   await cluster.restore(file)
@@ -87,7 +96,7 @@ test('a whole folder gives what a snapshot has, and stays untouched', async (t) 
   assert.deepEqual(report, { complete: true, topics: 3, records: 11, groups: 2, missing: [], warnings: [] })
   assert.deepEqual(bytesIn(dataDir), before)
   const cluster = await restored(t, file)
-  assert.deepEqual(await contentsOf(cluster), await contentsOf(await restored(t, snapshot)))
+  assert.deepEqual(await contentsOf(cluster), await contentsOf(await restored(t, withoutInherited(snapshot))))
   const queues = await openQueues(cluster)
   await sendTo(cluster.kafka().producer(), 'orders', 'one more')
   await until('the queue goes on in its topic', async () => (await counts(queues)).feed > 10)
@@ -164,7 +173,7 @@ test('a folder of the first version is saved whole, also without its indexes', a
   const opened = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
   assert.deepEqual(
     await contentsOf(await restored(t, file)),
-    await contentsOf(await restored(t, await opened.snapshot())),
+    await contentsOf(await restored(t, withoutInherited(await opened.snapshot()))),
   )
   const bare = await salvage({
     dataDir: folderWith(
