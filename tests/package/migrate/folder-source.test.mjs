@@ -133,6 +133,31 @@ test('a path that is no source is refused, and nothing is created', async (t) =>
   await assert.rejects(migrate({ from: empty, to }), /inside the data folder.* Set TMPDIR/)
 })
 
+test("a running source's lost commits need consent, and a hole is no old record", async (t) => {
+  t.mock.method(console, 'warn', () => {})
+  const dataDir = scratch(t)
+  const cluster = await openOne(t, {
+    dataDir,
+    config: { 'offsets.topic.num.partitions': 1 },
+    topics: ['orders', 'whole'],
+  })
+  await sendTo(cluster.kafka().producer(), 'orders', '<lost>')
+  const partitions = [{ partition: 0, offset: '0' }]
+  await cluster.kafka().admin().setOffsets({ groupId: '<lost>', topic: 'whole', partitions })
+  await cluster.close()
+  for (const [name, bytes] of filesOf(dataDir))
+    if (name.endsWith('.log') && bytes.includes('<lost>')) fs.rmSync(join(dataDir, name))
+  const [running, to] = [await openOne(t, { dataDir }), await openOne(t)]
+  const from = await connectKafka({ brokers: await running.listen() })
+  t.after(() => from.close())
+  await assert.rejects(migrate({ from, to, topics: ['whole'] }), /'__consumer_offsets': damage/)
+  await migrate({ from, to, topics: ['whole'], groups: [] })
+  assert.doesNotMatch((await migrate({ from, to, allowLoss: true })).warnings.join(), /older than/)
+  await to.reset()
+  await to.restore(await running.snapshot())
+  assert.equal((await contentsOf(to)).topics.orders.configs['retention.ms'], '604800000')
+})
+
 testMore('damage stops the migration and points to salvage, unless another replica is intact', async (t) => {
   t.mock.method(console, 'warn', () => {})
   const values = ['first', 'second', 'third'].map((value) => `<${value}>`)

@@ -101,6 +101,15 @@ test('groups', async (t) => {
     assert.equal((await move('taken', { groups: [] })).canRun, true)
   })
 
+  await t.test('accept an offset on the target that is the right one', async () => {
+    await fill('agreed')
+    await source.commit('equal', 'agreed', 7)
+    await source.send('agreed', 'e', 'f')
+    await move('agreed', { groups: [] })
+    await target.commit('equal', 'agreed', 4)
+    assert.equal((await move('agreed')).copied.groups, 0)
+  })
+
   await t.test('keep an offset that is committed after the plan', async () => {
     await fill('late')
     await source.commit('early', 'late', 4)

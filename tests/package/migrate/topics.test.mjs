@@ -97,12 +97,13 @@ test('topics', async (t) => {
       restamps: [{ 'message.timestamp.type': 'LogAppendTime' }, /would not keep the records' timestamps/],
       small: [{ 'max.message.bytes': 500 }, /exceed max.message.bytes=500/],
       narrow: [{}, /1 partitions on the target, and 2 in the source/],
+      wide: [{}, /3 partitions on the target, and 2 in the source.*--allow-loss/],
       used: [{}, /records/],
     }
     for (const [topic, [configs]] of Object.entries(cases)) {
       await source.create(topic, {}, 2)
       await source.send(topic, { value: 'x'.repeat(1000) })
-      await target.create(topic, { ...FITTING, ...configs }, topic === 'narrow' ? 1 : 2)
+      await target.create(topic, { ...FITTING, ...configs }, { narrow: 1, wide: 3 }[topic] ?? 2)
     }
     await target.send('used', 'theirs')
     const { plan } = await move('', { topics: Object.keys(cases) }).catch((error) => error)
@@ -117,6 +118,7 @@ test('topics', async (t) => {
     assert.deepEqual([report.items.map(({ action }) => action), report.copied.records], [['reuse', 'reuse'], 2])
     assert.match(textsOf(report.leftOut.filter(({ losesMessages }) => losesMessages)), /retention.ms=86400000/)
     assert.equal((await configsOf(target.admin, 'short'))['retention.ms'], String(DAY_MS))
+    assert.equal((await move('wide', { allowLoss: true })).copied.records, 1)
   })
 
   await t.test('that exist need no permission to create them', async (t) => {

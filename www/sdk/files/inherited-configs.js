@@ -26,7 +26,9 @@ export async function configsToSave(admin, name) {
  */
 export function configsToRestore({ configs, inherited = {}, facts }) {
   const all = { ...inherited, ...configs }
-  const newest = facts.partitions.reduce((latest, { newest }) => Math.max(latest, newest), -1)
+  // A hole's filler has a timestamp, but is no record.
+  const filled = facts.partitions.filter(({ records }) => records > 0)
+  const newest = filled.reduce((latest, { newest }) => Math.max(latest, newest), -1)
   const ms = Number(inherited[RETENTION])
   const deletes = all['cleanup.policy']?.includes('delete') ?? true
   if (deletes && ms >= 0 && newest >= 0 && newest + ms < Date.now()) delete all[RETENTION]

@@ -4,7 +4,7 @@ import { JOURNAL_TOPIC, KafkaJSNonRetriableError, TabmqOptionError } from '../ba
 import { asking, closingForMany, planRabbitmq } from '../platform/index.js'
 import { withAdmin } from './admins.js'
 import { joined, noFindings } from './findings.js'
-import { planGroups } from './groups/plan.js'
+import { GROUP_TOPICS, planGroups } from './groups/plan.js'
 import { hidesJournal, planJournal } from './journal/index.js'
 import { optionsOf } from './options.js'
 import { openSource } from './source/open.js'
@@ -149,7 +149,13 @@ class Migration {
     }
     const context = { source, options, signal, log: this.#log, needsAnotherRun }
     /** @type {import('./step.js').MovedTopics} */
-    let topics = { names: new Set(), progressId: '', replicationFactor: -1, translate: async () => [] }
+    let topics = {
+      names: new Set(),
+      progressId: '',
+      replicationFactor: -1,
+      translate: async () => [],
+      hasCopied: () => false,
+    }
     /** @type {Step | undefined} */ let groups
     if (target) {
       await checkAnotherCluster(source, target, signal)
@@ -165,7 +171,8 @@ class Migration {
       this.#leaveOut(
         'journal',
         JOURNAL_TOPIC,
-        'the source does not let this login read its queues. Migrate its data folder or a snapshot, or pass --no-queues',
+        "the source's queues can't be read over this Kafka connection. Pass --no-queues, or migrate its data folder or a snapshot. " +
+          'Those lack transient messages and non-durable queues, so let consumers empty these first',
         true,
       )
     else if (options.queues && options.rabbitmq)
@@ -185,16 +192,25 @@ class Migration {
 
   /** One loss for each selected partition with holes. @param {Source} source */
   #damageOf({ holes }) {
-    const { topics, queues } = this.#options
-    const selected = holes.filter(({ topic }) => (topic === JOURNAL_TOPIC ? queues : (topics?.includes(topic) ?? true)))
-    return [...new Map(selected.map((hole) => [`${hole.topic} ${hole.partition}`, hole])).values()].map(
-      ({ topic, partition, from }) => ({
+    const { topics, queues, groups, kafka } = this.#options
+    /** @type {Map<string, typeof holes>} */ const byPartition = new Map()
+    for (const hole of holes) {
+      const { topic, partition } = hole
+      const moves = GROUP_TOPICS.includes(topic) ? kafka && groups?.length !== 0 : (topics?.includes(topic) ?? true)
+      const key = `${topic} ${partition}`
+      if ((topic === JOURNAL_TOPIC ? queues : moves) && !byPartition.get(key)?.push(hole)) byPartition.set(key, [hole])
+    }
+    return [...byPartition.values()].map((some) => {
+      const [{ topic, partition }] = some
+      const starts = [...new Set(some.flatMap(({ from }) => from ?? []))].sort((a, b) => a - b)
+      const more = starts.length > 1 ? ` (the first of ${starts.length} known places)` : ''
+      return {
         kind: topic === JOURNAL_TOPIC ? 'journal' : 'topic',
         name: topic,
-        text: `damage has destroyed records of partition ${partition} in the source${from === undefined ? '' : `, at offset ${from}`}`,
+        text: `damage has destroyed records of partition ${partition} in the source${starts.length > 0 ? `, at offset ${starts[0]}${more}` : ''}`,
         losesMessages: true,
-      }),
-    )
+      }
+    })
   }
 
   /** @param {string} kind @param {string} name @param {string} text */

@@ -30,7 +30,8 @@
  * @property {string} progressId begins the names of the groups that hold the progress
  * @property {number} replicationFactor for a new topic on the target
  * @property {(topic: string, partition: number, offsets: number[]) => Promise<number[]>} translate the target's offsets
- *   of the same records. Only for `run` and `verify`.
+ *   of the same records. Only for `run` and `verify`, unless `hasCopied`.
+ * @property {(topic: string, partition: number, offset: number) => boolean} hasCopied all records below the offset
  */
 
 /**

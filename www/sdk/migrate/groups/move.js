@@ -232,7 +232,11 @@ export class GroupMove {
       }
       this.#hasBegun ||= record !== undefined
       position.replaces = commit?.offset ?? -1
-      const expected = position.to >= 0 ? position.to : fields.from === position.from ? record?.offset : undefined
+      const { topic, partition, from } = position
+      // A run from another snapshot of the same cluster has another progress group.
+      if (commit && !record && position.to < 0 && this.#shared.topics.hasCopied(topic, partition, from))
+        position.to = (await this.#shared.topics.translate(topic, partition, [from]))[0]
+      const expected = position.to >= 0 ? position.to : fields.from === from ? record?.offset : undefined
       position.isCurrent = commit !== undefined && commit.offset === expected && commit.metadata === position.metadata
       if (commit && !position.isCurrent && ![record?.offset, fields.replaces].includes(commit.offset))
         foreign ??= commit

@@ -1,10 +1,14 @@
 // The step that moves the offsets and configs of consumer groups and share groups.
 import { ConfigResourceTypes, TabmqOptionError } from '../../base/index.js'
 import { markersWritten } from '../../files/index.js'
+import { BatchReader } from '../../kafka/index.js'
 import { mapWithAdmins, withAdmin } from '../admins.js'
 import { joined, noFindings } from '../findings.js'
+import { accessTo } from '../permissions.js'
+import { SourceRecords } from '../source/records.js'
 import { GroupMove } from './move.js'
 
+export const GROUP_TOPICS = ['__consumer_offsets', '__share_group_state']
 /** These groups hold the progress of a copy into the source. Their offsets belong to another cluster. */
 const PROGRESS_GROUP = /^tabmq-migrate\.|^mirror\..+\.[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
 
@@ -16,6 +20,7 @@ export async function planGroups(context) {
   const { source, target, topics, options, signal } = context
   const own = noFindings()
   const inSource = options.groups?.length === 0 ? new Map() : await sourceGroups(context)
+  if (source.isLive && options.groups?.length !== 0) await findHoles(context)
   const unknown = options.groups?.find((name) => !inSource.has(name))
   if (unknown) throw new TabmqOptionError('groups', `the source has no group '${unknown}'`)
   const onTarget = options.groups?.length === 0 ? new Map() : await withAdmin(target, signal, groupKinds)
@@ -71,6 +76,18 @@ async function groupKinds(admin) {
   return new Map(
     groups.map(({ groupId, protocolType }) => [groupId, protocolType === 'share' ? 'share group' : 'group']),
   )
+}
+
+/** No request tells of lost commits, so this reads their topics. @param {import('../step.js').Context<unknown>} context */
+function findHoles({ source, signal }) {
+  const reader = new BatchReader(source.kafka)
+  return withAdmin(source.kafka, signal, async (admin) => {
+    for (const { name: topic } of (await admin.describeTopics()).topics) {
+      if (!GROUP_TOPICS.includes(topic) || !(await accessTo(admin, 'source', 'topic', topic)).allows('Read')) continue
+      const offsets = await admin.fetchTopicOffsets(topic)
+      source.holes.push(...(await new SourceRecords({ admin, reader, topic, offsets, signal }).holes()))
+    }
+  }).finally(() => reader.close())
 }
 
 /** A group that has only configs has no kind. @param {import('../step.js').Context<unknown>} context */

@@ -1,7 +1,10 @@
-// What a topic's records demand of the configs of its copy.
+// What a topic's records demand of the configs of its copy, and where some are lost.
 import { decodeBatches } from '../../kafka/index.js'
 
 /** @typedef {ReturnType<typeof decodeBatches>[number]} Batch */
+
+/** That of a batch which stands for lost records (`FILLER_PRODUCER` in Rust), rounded as `decodeBatches` does. */
+const FILLER_PRODUCER = 2 ** 63
 
 export class SourceRecords {
   #parts
@@ -25,14 +28,23 @@ export class SourceRecords {
   }
 
   async #findOldest() {
-    const { reader, topic, signal } = this.#parts
     let oldest = Infinity
-    for (const { partition } of this.#filled) {
-      const { bytes } = await reader.fetch({ topic, partition, maxBytes: 1, signal })
-      for (const { timestamp } of decodeBatches(bytes)[0]?.messages ?? [])
-        if (Number(timestamp) >= 0) oldest = Math.min(oldest, Number(timestamp))
-    }
+    for (const { partition, low, high } of this.#filled)
+      for await (const { control, messages } of this.#batches(partition, Number(low), Number(high), 1)) {
+        if (control) continue
+        for (const { timestamp } of messages) if (Number(timestamp) >= 0) oldest = Math.min(oldest, Number(timestamp))
+        break
+      }
     return oldest
+  }
+
+  /** Reads the whole topic. @returns {Promise<import('../step.js').Hole[]>} */
+  async holes() {
+    const holes = []
+    for (const { partition, low, high } of this.#filled)
+      for await (const { control, producerId } of this.#batches(partition, Number(low), Number(high)))
+        if (control && producerId === FILLER_PRODUCER) holes.push({ topic: this.#parts.topic, partition })
+    return holes
   }
 
   /** @param {number} time */
@@ -65,18 +77,25 @@ export class SourceRecords {
 
   /** @param {(batch: Batch) => boolean} isWanted @param {(partition: number) => number} [firstOf] */
   async #some(isWanted, firstOf = () => 0) {
-    const { reader, topic, signal } = this.#parts
     for (const { partition, low, high } of this.#filled)
-      for (let offset = Math.max(Number(low), firstOf(partition)); offset < Number(high);) {
-        const { bytes } = await reader.fetch({ topic, partition, offset, signal }).catch((error) => {
-          // Retention may have moved the start of a running source's log.
-          if (error.type !== 'OFFSET_OUT_OF_RANGE') throw error
-          return reader.fetch({ topic, partition, signal })
-        })
-        const batches = decodeBatches(bytes)
-        if (batches.some((batch) => !batch.control && isWanted(batch))) return true
-        offset = Math.max(offset + 1, (batches.at(-1)?.lastOffset ?? Infinity) + 1)
-      }
+      for await (const batch of this.#batches(partition, Math.max(Number(low), firstOf(partition)), Number(high)))
+        if (!batch.control && isWanted(batch)) return true
     return false
+  }
+
+  /** @param {number} partition @param {number} from @param {number} end @param {number} [firstBytes] limits the first fetch */
+  async *#batches(partition, from, end, firstBytes) {
+    const { reader, topic, signal } = this.#parts
+    for (let offset = from; offset < end;) {
+      const maxBytes = offset === from ? firstBytes : undefined
+      const { bytes } = await reader.fetch({ topic, partition, offset, maxBytes, signal }).catch((error) => {
+        // Retention may have moved the start of a running source's log.
+        if (error.type !== 'OFFSET_OUT_OF_RANGE') throw error
+        return reader.fetch({ topic, partition, signal })
+      })
+      const batches = decodeBatches(bytes)
+      yield* batches
+      offset = Math.max(offset + 1, (batches.at(-1)?.lastOffset ?? Infinity) + 1)
+    }
   }
 }

@@ -158,6 +158,12 @@ export class TopicMove {
     return offsets.some((offset) => offset > end)
   }
 
+  /** @param {number} partition @param {number} offset */
+  hasCopied(partition, offset) {
+    if (!this.#copy || this.#found.conflicts.length > 0 || this.mayEndBefore(partition, [offset])) return false
+    return this.left === 0 || offset <= this.#copy.endOf(partition)
+  }
+
   /** Sets and verifies the final configs, and looks for changes in a running source. @param {Admins} admins */
   async finish(admins) {
     const { source, allowLoss, needsAnotherRun } = this.#shared
@@ -272,8 +278,8 @@ export class TopicMove {
     if (offsets.some(({ partition, low, high }) => partition >= this.#offsets.length && low !== high))
       this.#conflict(`it has ${counts}, and the additional ones have records. To copy it anew, delete it there`)
     else
-      this.#found.warnings.push(
-        `Topic '${topic}' has ${counts}, so new records of a key may go to another partition than its old ones`,
+      this.#loss(
+        `it has ${counts}, so new records of a key may go to another partition than its old ones. Make the counts equal`,
       )
   }
 

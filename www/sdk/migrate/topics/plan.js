@@ -95,6 +95,7 @@ export async function planTopics(context, names, hasJournal) {
         names: new Set(names),
         progressId: copier.id,
         replicationFactor: target.replicationFactor,
+        hasCopied: (topic, partition, offset) => Boolean(moves.get(topic)?.hasCopied(partition, offset)),
         async translate(topic, partition, offsets) {
           const move = /** @type {TopicMove} */ (moves.get(topic))
           catchingUp = catchingUp.then(async () => {

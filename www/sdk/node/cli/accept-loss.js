@@ -1,4 +1,5 @@
 // `npx tabmq accept-loss`: `cluster.acceptLoss()` for a data folder, without starting its brokers.
+import { statSync } from 'node:fs'
 import { allAccepted, lossLines, unaccepted } from '../../events/index.js'
 import { openFolder, readStored } from '../folder/data-folder.js'
 import { refuse } from './arguments.js'
@@ -27,6 +28,7 @@ export async function run(args) {
 
 /** @param {string} dataDir */
 async function accept(dataDir) {
+  if (!statSync(dataDir, { throwIfNoEntry: false })?.isDirectory()) throw new Error(`There is no folder ${dataDir}.`)
   if (!readStored(dataDir)) throw new Error(`The folder ${dataDir} has no cluster.`)
   const closing = new AbortController()
   try {

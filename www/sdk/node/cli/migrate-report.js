@@ -53,7 +53,10 @@ export function planText(plan, { kafka, rabbitmq, options }) {
     ...section('Plan', plan.items.length > 0 ? table(plan.items) : ['nothing is selected, or the source is empty']),
     ...section('Not moved', findingLines(plan.leftOut.filter(({ losesMessages }) => !losesMessages))),
     ...section('Warnings', plan.warnings),
-    ...section(`Loses messages (${options.allowLoss ? 'accepted with' : 'needs'} --allow-loss)`, findingLines(losses)),
+    ...section(
+      `Loses messages or settings (${options.allowLoss ? 'accepted with' : 'needs'} --allow-loss)`,
+      findingLines(losses),
+    ),
     ...section('Conflicts', findingLines(plan.conflicts)),
     ...Object.entries(SIDES).flatMap(([side, name]) =>
       section(
@@ -143,6 +146,7 @@ export function reportText({ copied, items, leftOut, warnings, needsAnotherRun }
     ...(rabbitmq ? [`${counted(copied.messages, 'messages')} to RabbitMQ`] : []),
   ]
   const isIdle = items.every(({ action }) => action === 'none') && Object.values(copied).every((count) => count === 0)
+  const hasLosses = leftOut.some(({ losesMessages }) => losesMessages)
   const switchOver = [
     ...(kafka && has('topic') ? [`Point your Kafka clients at ${kafka.brokers.join()}.`] : []),
     ...(has('journal') ? ['Serve the queues from their journal on Kafka:', `    ${journalCommand(flags)}`] : []),
@@ -152,10 +156,8 @@ export function reportText({ copied, items, leftOut, warnings, needsAnotherRun }
   ]
   return textOf([
     ...warnings.flatMap((warning) => (warned.has(warning) ? [] : `warning: ${warning}`)),
-    `Migrated and verified: ${isIdle ? 'nothing was left to do' : parts.join(', ') || 'nothing'}.`,
-    ...(leftOut.some(({ losesMessages }) => losesMessages)
-      ? ['The target differs from the source in what you have accepted with --allow-loss.']
-      : []),
+    `Migrated and verified: ${isIdle ? 'nothing was left to do' : parts.join(', ') || 'nothing'}.${hasLosses ? ' The accepted losses were left out.' : ''}`,
+    ...(hasLosses ? ['The target differs from the source in what you have accepted with --allow-loss.'] : []),
     ...section('Next', [
       ...(warnings.length > 0 ? [`Read the ${warnings.length > 1 ? 'warnings' : 'warning'} above.`] : []),
       ...(needsAnotherRun ? [ANOTHER_RUN] : switchOver),

@@ -60,7 +60,11 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
       throw new Refusal(error.why === 'zip' ? 400 : 413, error.message)
     })
     const file = new SnapshotFile('the file', copy)
-    return inTurn(async () => (await restorerOf(file, persisted))(cluster)).finally(() => file.close())
+    return inTurn(async () => (await restorerOf(file, persisted))(cluster))
+      .catch((error) => {
+        throw error.type === 'INVALID_CONFIG' ? new Refusal(400, error.message) : error
+      })
+      .finally(() => file.close())
   }
 
   return {

@@ -119,7 +119,7 @@ export class Backlog {
       if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') return undefined
       if (error.type === 'TOPIC_AUTHORIZATION_FAILED')
         throw new KafkaJSNonRetriableError(
-          `The source does not let this login read '${topic}', which its queues need. Migrate its data folder or a snapshot instead.`,
+          `The source does not let this login read '${topic}', which its queues need. Migrate its data folder or a snapshot instead, after consumers have taken the transient messages.`,
           { cause: error },
         )
       throw error

@@ -3,7 +3,7 @@ import { NOT_FOUND } from './connection.js'
 import { EXCHANGE, RECORDS } from './names.js'
 import { obstacleTo } from './settings.js'
 
-const ADVICE = `Delete it on the target too. To keep it, start over: delete the source's queues, the queue '${RECORDS}' and the exchange '${EXCHANGE}' there`
+const ADVICE = `If it is from another source, or you want to keep it, delete only the queue '${RECORDS}' and the exchange '${EXCHANGE}' on the target, so that the next run copies all its messages anew. If you have deleted it on purpose, do so on the target too`
 
 /**
  * What the progress keeps of a definition, to find it again. A setting has a path and a tag.

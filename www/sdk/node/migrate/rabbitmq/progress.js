@@ -71,7 +71,7 @@ export class Progress {
     if (obstacle || !this.isEmpty) return obstacle
     const { refusal } = await connection.attempt((channel) => channel.checkExchange(EXCHANGE))
     if (refusal) return undefined
-    return `a migration has run here, but its progress in the queue '${RECORDS}' is gone. To start over, delete the source's queues and the exchange '${EXCHANGE}' on the target`
+    return `a migration has run here, but its progress in the queue '${RECORDS}' is gone. To start over, delete the exchange '${EXCHANGE}' on the target`
   }
 
   /** Takes the lock if `read` had nothing to lock, and stores all that is known. */
