@@ -72,7 +72,7 @@ for (const release of ['6da9f85', 'd79f899', '3576a2af', '322de5ff']) {
   test(`the scenario link of ${release} means what it meant`, async () => {
     const { scenario, unknown } = decode(await inLink(release, 'scenario'))
     if (release === '322de5ff')
-      return assert.deepEqual([scenario, unknown], [JSON.parse(await fileOf(release, '../scenario.json')), []])
+      return assert.deepEqual([scenario, unknown], [JSON.parse(String(await fileOf(release, '../scenario.json'))), []])
     const { topics, ...rest } = scenario
     assert.deepEqual(rest, {
       ...{ broker: 'kafka', producers: [], rabbitmq: [], activemq: [] },
