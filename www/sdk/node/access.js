@@ -2,7 +2,7 @@
 import { EVERYWHERE, isLoopback } from './ports/hosts.js'
 
 export const THIS_MACHINE = '127.0.0.1'
-const NEEDS = { login: 'its login', tls: 'TLS', separation: 'separate queues' }
+const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues' }
 
 /**
  * Something that a file asks of a port, and that tabmq can't enforce.

@@ -1,7 +1,7 @@
 // Who gets in at each port of a compose file, and whose data they reach.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { truncateSync } from 'node:fs'
+import { rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import amqplib from 'amqplib'
 import { queueAccess } from '../../../../www/sdk/node/access.js'
@@ -95,7 +95,7 @@ const SETUPS = {
     flags: ['--insecure-ports'],
     admits: { Kafka: [''], 'mq management': ['guest:guest'], mq: GUEST, control: ANYBODY },
     local: /./,
-    warns: /mq is open without its login/,
+    warns: /mq is open without a login/,
   },
   'unreadable users with --user': {
     services: { ...UNREADABLE, jms: jms() },
@@ -162,7 +162,7 @@ test("a queue service whose login or TLS can't be enforced stays closed, and the
     [/definitions \/d.json/, ...conf('load_definitions = /d.json')],
     [/auth_backends/, ...conf('auth_backends.1 = ldap')],
     [/auth_backends/, ...conf('auth_backends.1.authn = internal\nauth_backends.1.authz = http')],
-    [/auth_mechanisms/, ...conf('auth_mechanisms.1 = EXTERNAL')],
+    [/auth_mechanisms \(EXTERNAL\)/, ...conf('auth_mechanisms.1 = EXTERNAL')],
     [/certfile.*--tls-cert/, ...conf('listeners.tcp = none', ['5671', '5672'])],
     [/certfile/, ...conf('listeners.ssl.default = 5672')],
     [/jaasAuthenticationPlugin/, ...xml('<amq:jaasAuthenticationPlugin/>')],
@@ -175,6 +175,7 @@ test("a queue service whose login or TLS can't be enforced stays closed, and the
     [/ARTEMIS_USER/, jms({ image: 'apache/activemq-artemis', environment: { ARTEMIS_USER: 'a' } })],
   ])) {
     const plan = withServices(t, { service }, { file })
+    assert.doesNotMatch(plan.warnings.join(), /no effect.*auth_/)
     const [one] = plan.queueServices
     const decided = (insecure) =>
       one.ports.flatMap((ports) =>
@@ -309,6 +310,12 @@ testMore("the default user's change and deletion last until the file gives it an
     await run.stop()
     run = await up(file)
   }
+  // A folder of 0.4.0 has no list of users, and an unchanged password keeps its hash.
+  const stored = async () => (await call(run.at['mq management'], RABBIT, 'GET /api/users/rob')).json()
+  const first = await stored()
+  rmSync(join(folder, 'data', 'file-users-1.txt'))
+  await assertOnly(RABBIT)
+  assert.deepEqual(await stored(), first)
   await call(run.at['mq management'], RABBIT, 'PUT /api/users/rob', { password: 'changed', tags: 'administrator' })
   await assertOnly('rob:changed')
   assert.deepEqual(await Promise.all([RABBIT, 'rob:changed'].map((login) => GETS_IN.AMQP(run.at['mq AMQP'], login))), [

@@ -51,10 +51,15 @@ async function getsIn(port, options = {}) {
 
 test("a listener whose security can't be read or enforced stays closed, or opens on loopback with the flag", (t) => {
   const k = (environment, more) => kafka(environment, { ports, ...more })
-  const files = { 'on.yml': 'enable_sasl: true', 'broken.yml': 'a: [' }
+  const files = { 'on.yml': 'enable_sasl: true', 'broken.yml': 'a: [', sasl: 'listeners=SASL_PLAINTEXT://:9092' }
   const bootstrap = (name) => redpanda({ volumes: [`./${name}:/etc/redpanda/.bootstrap.yaml`] })
   for (const [service, cause] of /** @type {[object, string][]} */ ([
     [k(SASL), 'finds no users'],
+    [k({}, { volumes: ['.:/opt/kafka/config'], command: 'kafka-server-start.sh config/sasl' }), 'finds no users'],
+    [k({}, { volumes: ['./gone:/opt/k.conf'], command: 'kafka-server-start.sh k.conf' }), 'k.conf is missing'],
+    [k({}, { command: 'env KAFKA_LISTENERS=SSL://:9092 /etc/kafka/docker/run' }), 'in KAFKA_LISTENERS'],
+    [k({}, { command: 'sh -c "sed -i s/PLAINTEXT/SSL/ server.properties; /run.sh"' }), 'in server.properties'],
+    [k({ KAFKA_LISTENERS: 'A://:9092', KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'A:$UNSET' }), 'no valid protocol'],
     [k({ ...SASL, KAFKA_OPTS: '-Djava.security.auth.login.config=/j' }, { image: 'bitnami/kafka' }), '/j is missing'],
     [k({ ...SASL, ...jaas(), KAFKA_SASL_ENABLED_MECHANISMS: 'OAUTHBEARER,GSSAPI' }), 'OAUTHBEARER or GSSAPI'],
     [
@@ -121,7 +126,7 @@ test('of Kafka services with different logins, only the strictest start', (t) =>
     command: `kafka-configs --bootstrap-server ${name}:9092 --alter --user ${name} --add-config SCRAM-SHA-256=[password=p]`,
   })
   for (const [services, started, users] of /** @type {[object, string, string][]} */ ([
-    [{ a: kafka({}, { ports }), b: secured(jaas()) }, 'b', 'app'],
+    [{ a: kafka({ KAFKA_CFG_A: '1' }, { ports }), b: secured(jaas()) }, 'b', 'app'],
     [quorum('1@localhost:9093'), 'a', 'a'],
     [quorum('1@a:9093'), 'a,b', 'a,b'],
     [{ a: secured(), b: secured(), x: add('a'), y: add('b') }, 'a', 'a'],
@@ -129,9 +134,17 @@ test('of Kafka services with different logins, only the strictest start', (t) =>
     const plan = withServices(t, services)
     assert.deepEqual([plan.brokers.map(({ name }) => name).join(), Object.keys(plan.users).join()], [started, users])
     if (started === 'a,b') continue
-    assert.match(plan.warnings.join(), /the ports of . stay closed.*--insecure-ports/)
+    assert.match(plan.warnings.join(), /^the ports of . stay closed.*--insecure-ports(?!.*Bitnami)/)
     assert.equal(outcomeOf(withServices(t, services, {}, { insecure: true }), true), 'PLAINTEXT 127.0.0.1')
   }
+})
+
+test('a key may be encrypted with a legacy cipher', async (t) => {
+  const { cert, key } = await certificate(t)
+  const script = `require('crypto').createPrivateKey(fs.readFileSync(0)).export({ type: 'pkcs8', format: 'pem', cipher: 'des-cbc', passphrase: 'secret' })`
+  const pem = `${cert}\n${execFileSync(process.execPath, ['--openssl-legacy-provider', '-p', script], { input: key })}`
+  const properties = 'listeners=SSL://:1\nssl.keystore.location=pem\nssl.key.password=secret'
+  assert.equal(outcomeOf(planned(t, { 'server.properties': properties, pem })), 'SSL 0.0.0.0')
 })
 
 test("Redpanda's files and commands turn SASL and TLS on", async (t) => {

@@ -31,7 +31,7 @@ test('a project has the services that Compose gives it', (t) => {
       ...service,
       env: [...service.env],
       ports: [...service.published()].flatMap(([inside, ports]) =>
-        ports.map((port, at) => [service.hostAddresses(inside)[at], port, inside]),
+        ports.map((port) => [service.addressesOf(inside, port)[0], port, inside]),
       ),
       words: service.commands.flat(),
     }))
@@ -45,18 +45,14 @@ test('a script creates the topics that it does in bash', (t) => {
 
 test('what a script may or may not do gets a warning instead', (t) => {
   for (const script of [
-    'if [ "$(hostname)" = x ]; then NEW b; else NEW c; fi',
+    'if [ "$(hostname)" = x ]; then NEW b --partitions 2; else NEW b; fi',
+    't=b; [ -f /flag ] && t=c; NEW $t',
+    'if [ -f /flag ]; then t=c; else NEW $t; fi',
     't=b; if [ -f /flag ]; then t=c; fi; NEW $t',
-    'grep -q x /etc/mode && NEW b',
-    'curl x || NEW b',
-    '[ "$OF_IMAGE" ] && exit 0; NEW b',
     'case $(date) in x) NEW b;; esac',
-    'for t in b c; do [ -d $t ] && continue; NEW $t; done',
     'LIST | grep a && NEW b',
     't=a; while true; do NEW $t; t=$((t+1)); done',
     'LIST | grep other && NEW b',
-    '$OF_IMAGE && NEW b',
-    'date; [ $? -eq 0 ] && NEW b',
     'cat >s.sh <<E\nNEW b\nE\nsh s.sh',
     'exit 1; NEW b',
     'for i in {1..3}; do NEW b$i; done',
@@ -76,6 +72,66 @@ test('what a script may or may not do gets a warning instead', (t) => {
   }
   assert.match(setUp(t, { command: sh('NEW a $(flags)') })[1], /topic a of init gets defaults/)
   assert.match(setUp(t, { command: spelledOut('sleep 1 && NEW a') })[1], /Compose uses no shell/)
+})
+
+test('a topic behind an undecided condition is created, with a warning', (t) => {
+  for (const script of [
+    'E=$(LIST | grep -w b); if [ -z "$E" ]; then NEW b; fi',
+    'if [ ! -f /done ]; then all=b; for t in $all; do NEW $t; done; fi',
+    'grep -q x /etc/mode && NEW b',
+    'curl x || NEW b',
+    '[ "$OF_IMAGE" ] && exit 0; NEW b',
+    'for t in b; do [ -d $t ] && continue; NEW $t; done',
+    '$OF_IMAGE && NEW b',
+    'date; [ $? -eq 0 ] && NEW b',
+  ])
+    assert.match(setUp(t, { command: sh(script) }).join(), /^b,these topics are created, .*: b of init$/, script)
+})
+
+test('guest is refused however the files remove it', (t) => {
+  const remove = 'rabbitmqctl delete_user "guest"'
+  const files = { init: remove, 'env.sh': 'export RABBITMQ_DEFAULT_PASS=x', colon: 'default_pass: x' }
+  for (const keys of [
+    { entrypoint: 'tini -- /d/init' },
+    { command: 'docker-entrypoint.sh bash /d/env.sh' },
+    { command: 'init' },
+    { command: 'bash -eo pipefail /d/init' },
+    { command: sh(`exec rabbitmq-server & ${remove}`) },
+    { build: { dockerfile_inline: `FROM rabbitmq\nRUN ${remove}` } },
+    { volumes: ['./colon:/etc/rabbitmq/rabbitmq.conf'] },
+    { RABBITMQ_DEFAULT_PASS: 'x' },
+    { 'env-file': 'env.sh' },
+  ]) {
+    const r = { image: 'rabbitmq', ports: ['5672'], volumes: ['.:/d'], ...keys }
+    const [{ doubts, admitsGuest }] = withServices(t, { r }, files).queueServices
+    assert.ok(doubts.length > 0 || !admitsGuest, JSON.stringify(keys))
+  }
+})
+
+test('a setup without a login stays open, with a warning for what is not read', (t) => {
+  const plain = { KAFKA_LISTENERS: 'PLAINTEXT://:9092' }
+  const adding = (line) => ({
+    image: 'rabbitmq',
+    volumes: ['.:/d'],
+    command: sh(`echo "${line}" >>/etc/rabbitmq/rabbitmq.conf; rabbitmq-server`),
+  })
+  for (const s of [
+    kafka(plain, { env_file: 'gone' }),
+    kafka(plain, { build: './gone' }),
+    kafka(plain, { volumes: ['./gone:/mnt/shared/config'] }),
+    { image: 'apache/activemq-classic', volumes: ['./gone:/opt/activemq/conf'] },
+    {
+      image: 'rabbitmq',
+      env_file: 'gone',
+      environment: ['RABBITMQ_DEFAULT_USER=guest', 'RABBITMQ_DEFAULT_PASS=guest'],
+    },
+    adding('default_user = guest'),
+    adding('load_definitions = /d/d.json'),
+  ]) {
+    const { kafkaHasLogin, queueServices, warnings } = withServices(t, { s }, { 'd.json': { queues: [] } })
+    assert.ok(!kafkaHasLogin && !queueServices[0]?.login, JSON.stringify(s))
+    assert.match(warnings[0], /is missing|^ignored what/)
+  }
 })
 
 test('scripts are found from the working folder, in hooks and in a build', (t) => {

@@ -11,6 +11,7 @@ export const SCRIPTS = [
   ['while read t; do NEW $t; done <<EOF\na\n$MODE\nEOF', 'a dev'],
   ["bash <<EOF\nNEW a\nEOF\nsh -c 'NEW b; exit; NEW no'; NEW c", 'a b c'],
   ['[ -n "$SKIP" ] && exit; if [ -z $T ]; then T=a; fi; NEW $T', 'a'],
+  ['exec true & wait; NEW a; exec 6<>/dev/null; NEW b; exec 7> >(cat); NEW c', 'a b c'],
   ['NEW a; exit 0; NEW no', 'a'],
   ['(exit); NEW a; exec NEW b; NEW no', 'a b'],
   ['if [ "$MODE" = prod ]; then t=no; elif test $MODE != dev; then t=no; else t=a; fi; NEW $t', 'a'],

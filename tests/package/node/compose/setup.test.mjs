@@ -162,6 +162,7 @@ test('the hints at the end of the start are true for the ports and topics', () =
   assert.match(kcatHint(addresses, {}, []), /-P -t greetings\n/)
   assert.match(kcatHint(addresses, closed, [compacted, { topic: 'orders' }]), /-P -t orders\n/)
   assert.equal(kcatHint(addresses, closed, [compacted]), '')
+  assert.match(securityHint([{ tls: true, clientCertificate: true }]), /need TLS and a client certificate/)
   const secure = { tls: true, users: true }
   assert.deepEqual(
     [[{}], [secure], [{}, secure]].map((ports) => securityHint(ports).split(':')[0]),

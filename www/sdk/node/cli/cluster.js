@@ -247,7 +247,7 @@ async function runCluster() {
   if (pageUrl) console.log(`the page is at ${pageUrl}`)
   for (const line of plan ? serviceLines(plan, ofServices) : []) console.log(line)
   const kcat = kcatHint(addresses, cluster.settings?.config ?? {}, topics)
-  const open = rows.filter(({ isOpen }) => isOpen).map(({ tls, login }) => ({ tls, users: login && login !== 'guest' }))
+  const open = rows.filter(({ isOpen }) => isOpen).map((row) => ({ ...row, users: row.login && row.login !== 'guest' }))
   if (controlUrl) rows.push(rowAt('control', controlUrl, control.realms.length > 0 && 'password'))
   if (pageUrl) rows.push(rowAt('page', pageUrl, 'token in its address'))
   if (plan || securityHint(open) || !isLoopback(host)) console.log(tableLines(rows).join('\n'))

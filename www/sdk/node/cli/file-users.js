@@ -6,6 +6,7 @@
 import { randomUUID, scryptSync } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { hasPassword } from '../config/services/rabbitmq-users.js'
 import { readText } from '../config/text-files.js'
 import { rename } from '../folder/rename.js'
 
@@ -33,6 +34,11 @@ export async function keepChangedUsers(queues, users, folder, isNew) {
     return response.status === 404 ? undefined : response.body
   }
 
+  // A folder of 0.4.0 has no such file. A new salt for the same password would look like a change to `migrate`.
+  for (const { name, password } of isNew || created.length > 0 ? [] : users) {
+    const path = `/api/users/${encodeURIComponent(name)}`
+    if (hasPassword(JSON.parse((await call('GET', path)) ?? '{}'), password)) paths.push(path)
+  }
   const before = await Promise.all(paths.map((path) => call('GET', path)))
   return async () => {
     for (const [at, path] of paths.entries()) await call(before[at] ? 'PUT' : 'DELETE', path, before[at])

@@ -18,10 +18,14 @@ export function kcatHint(addresses, config, topics) {
 `
 }
 
-/** Says what clients need, as a whole line or none. @param {{ tls?: unknown, users?: unknown }[]} ports that are open */
+/** Says what clients need, as a whole line or none. @param {{ tls?: unknown, users?: unknown, clientCertificate?: unknown }[]} ports that are open */
 export function securityHint(ports) {
   const needsOf = (/** @type {typeof ports} */ some) =>
-    [some.some(({ tls }) => tls) && 'TLS', some.some(({ users }) => users) && 'a login'].filter(Boolean)
+    [
+      some.some(({ tls }) => tls) && 'TLS',
+      some.some((port) => port.clientCertificate) && 'a client certificate',
+      some.some(({ users }) => users) && 'a login',
+    ].filter(Boolean)
   const needs = needsOf(ports)
   if (needs.length === 0) return ''
   const isForAll = ports.every((port) => needsOf([port]).length === needs.length)

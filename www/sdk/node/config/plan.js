@@ -14,7 +14,7 @@ import { topicsOfVariables, withCommands } from './services/kafka-topics.js'
 import { usersOfCommands } from './services/kafka-users.js'
 import { rabbitmqService } from './services/rabbitmq.js'
 import { readRedpanda, startsRedpanda } from './services/redpanda.js'
-import { selectServices } from './services/selection.js'
+import { selectServices, warnAbout } from './services/selection.js'
 import { SetupCommands } from './services/setup-commands.js'
 import { usableTopics } from './services/start-topics.js'
 import { readBytes, readText } from './text-files.js'
@@ -67,6 +67,7 @@ export function planOf(files, given, warn) {
       skipped.set(service, `the cluster has only ${count} broker${count === 1 ? '' : 's'}`)
     for (const { service } of others)
       if (service) skipped.set(service, `its logins or TLS differ from ${all[0].name}'s`)
+    for (const service of active) if (!skipped.has(service)) warnAbout(service, warn)
     const demands = brokers.flatMap(demandsIn)
     const users = demands.flatMap(({ users = [] }) => users)
 

@@ -72,7 +72,8 @@ export function declarationOf(service, folder, variables) {
   for (const [key, value] of Object.entries(mappingOf(service))) {
     const mistakes = declaration.ignored.length
     read(key, value)
-    if (declaration.ignored.length > mistakes && mayRestrict(inspect(value, { maxArrayLength: 1000 })))
+    if (declaration.ignored.length === mistakes) continue
+    if (/^env.?file/i.test(key) || mayRestrict(`${key}: ${inspect(value, { maxArrayLength: 1000 })}`))
       declaration.doubts.push(`tabmq ignored ${declaration.ignored[mistakes]}`)
   }
 

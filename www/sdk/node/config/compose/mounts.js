@@ -1,7 +1,8 @@
 // The files that a container would see: its bind mounts, configs and secrets, and what its Dockerfile copies.
 import { homedir } from 'node:os'
 import { join, posix, resolve } from 'node:path'
-import { isFile, namesIn, readBytes, readText } from '../text-files.js'
+import { isFile, isFolder, namesIn, readBytes, readText } from '../text-files.js'
+import { UNKNOWN } from './shell-text.js'
 import { isMapping, scalarOf } from './yaml.js'
 
 /** Linux's limit. */
@@ -56,6 +57,18 @@ export class ContainerFiles {
     return content !== undefined || (source !== undefined && isFile(source))
   }
 
+  /** The files that a command may mean, whatever its working folder and PATH are. @param {string} word */
+  find(word) {
+    if (word.startsWith('/') && !word.includes(UNKNOWN)) return this.has(word) ? [word] : []
+    const tail = posix.join('/', word.split(UNKNOWN).at(-1) ?? '')
+    if (tail.endsWith('/')) return []
+    const paths = this.targets.flatMap((target) => [
+      target,
+      ...[tail, `..${tail}`, posix.basename(tail)].map((rest) => posix.join(target, rest)),
+    ])
+    return [...new Set([tail, ...paths])].filter((path) => path.endsWith(tail) && this.has(path))
+  }
+
   /** Undefined if the container gets no such file from this machine. @param {string} path @param {number} [bytesMax] */
   read(path, bytesMax) {
     const { source, content } = this.locate(path)
@@ -76,11 +89,13 @@ export class ContainerFiles {
     return [...new Set([...paths, ...mounted])].filter((path) => this.has(path)).sort()
   }
 
-  /** The secrets, and the files that are mounted by name like `server.properties`, that are no files on this machine. */
+  /** The secrets, config folders and files like `server.properties` that are mounted, but not on this machine. */
   missing() {
     return [...this.#mounts].flatMap(([target, { source }]) =>
       source &&
-      /[^/]\.(conf|config|json|properties|pem|xml|sh)$|^\/run\/secrets\/[^/]+$/.test(target) &&
+      (/\/conf(ig|\.d)?$/.test(target)
+        ? !isFolder(source)
+        : /[^/]\.(conf|config|json|properties|pem|xml|sh)$|^\/run\/secrets\/[^/]+$/.test(target)) &&
       !isFile(source)
         ? source
         : [],

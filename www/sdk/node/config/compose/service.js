@@ -7,11 +7,12 @@ import { parseEnvFile, parseRawEnvFile } from './env-file.js'
 import { ContainerFiles } from './mounts.js'
 import { publishedPorts } from './ports.js'
 import { emptyScript } from './shell.js'
-import { restrictsMoreThan, scriptOf, wordsOf } from './start.js'
+import { restrictsMoreThan, scriptOf, settlesAccess, wordsOf } from './start.js'
 import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
 
 /** Of one service, only so many get a warning. */
 const MISTAKES_MAX = 20
+export const DEFINITIONS_BYTES_MAX = 10 << 20
 /** Only Bitnami's image knows the prefix KAFKA_CFG_. A team's own image may be built on it. */
 const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
 
@@ -25,15 +26,15 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string[][]} commands what it runs in place of the image's command, and in its hooks
  * @property {string[][]} startCommands those without the hooks
  * @property {string[][]} inCases the commands that may or may not run
+ * @property {string[][]} likely those of them that only an undecided condition guards
  * @property {string[]} hereDocuments
  * @property {string[]} unread the scripts that it runs, and that the files don't have
  * @property {string[]} edited the settings of a broker that its commands change, which tabmq doesn't follow
  * @property {string[]} doubts why it may ask for a login or TLS that tabmq can't see, each as a clause
  * @property {(replica?: number) => Map<number, number[]> | undefined} published the host's ports by the container's;
  *   undefined in the host's network
- * @property {(port: number) => string[]} hostAddresses of each published port for one of the container, with '' for all
- * @property {(inside: number, outside?: number) => string[]} addressesOf the host's addresses at which a port of the
- *   container is published, with '' for all. outside: only as this port of the first replica
+ * @property {(inside: number, outside?: number, published?: Map<number, number[]>) => string[]} addressesOf the host's addresses at which
+ *   a port of the container is published as `outside`, with '' for all. published: of another replica than the first
  * @property {number} replicas
  * @property {string[]} profiles
  * @property {string[]} warnings
@@ -59,7 +60,11 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     }
   }
 
-  const built = keys.build ? attempt(() => builtBy(mappingOf(keys.build), variables)) : undefined
+  const built = keys.build
+    ? attempt(() =>
+        builtBy(mappingOf(keys.build), variables, (clause) => warnings.push(`the Dockerfile of ${name} ${clause}`)),
+      )
+    : undefined
   /** @type {Map<string, string>} */ const env = new Map()
   const given = valuesOf(keys.environment, variables)
   const lookup = {
@@ -70,7 +75,7 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     const text = attempt(() => readText(String(path)))
     if (text === undefined && required !== 'false') {
       warnings.push(`the env_file ${path} of ${name} is ${absenceOf(String(path))}`)
-      doubts.push(`its env_file ${path} is ${absenceOf(String(path))}`)
+      if (!settlesAccess(given)) doubts.push(`its env_file ${path} is ${absenceOf(String(path))}`)
     }
     const parse = format === 'raw' ? parseRawEnvFile : parseEnvFile
     for (const pair of attempt(() => parse(text ?? '', lookup), `${path}: `) ?? []) env.set(...pair)
@@ -119,8 +124,12 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     )
   const edits = [...ofBuild.edits, ...main.edits]
   const isRestricting = restrictsMoreThan([...env].map((pair) => pair.join('=')).join('\n'))
+  /** Definitions without users leave the logins as they are. @param {string} setting @param {string} path */
+  const ifWithUsers = (setting, path) =>
+    attempt(() => files.read(path, DEFINITIONS_BYTES_MAX))?.includes('"users"') === false ? '' : setting
   for (const [target, text] of [...edits, ...foreign.map((pair) => [pair[0], pair.join('=')])])
-    if (isRestricting(text)) doubts.push(`it sets a login or TLS in ${target} in a way that tabmq doesn't apply`)
+    if (isRestricting(text.replace(/load_definitions ?= ?(\S+)/, ifWithUsers)))
+      doubts.push(`it sets a login or TLS in ${target} in a way that tabmq doesn't apply`)
   for (const path of main.unread)
     if (path.startsWith('/') && files.locate(path).source) doubts.push(`its script ${path} is missing`)
 
@@ -139,7 +148,13 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     files,
     commands: [...main.commands, ...ofHooks.commands],
     startCommands: main.commands,
-    inCases: [...main.inCases, ...ofHooks.inCases, ...dropped],
+    inCases: [
+      ...main.inCases,
+      ...ofHooks.inCases,
+      ...dropped,
+      ...ofBuild.commands.filter((words) => words.includes('rabbitmqctl')),
+    ],
+    likely: [...main.likely, ...ofHooks.likely],
     hereDocuments: main.hereDocuments,
     unread: [...main.unread, ...ofHooks.unread],
     edited: [...new Set(edits.map(([target]) => target))],
@@ -148,13 +163,8 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
       keys.network_mode === 'host'
         ? undefined
         : ((replica ? publishedPorts(ports, replica) : first)?.published ?? new Map()),
-    hostAddresses: (port) => first?.addresses.get(port) ?? [],
-    addressesOf: (inside, outside) =>
-      keys.network_mode === 'host'
-        ? ['']
-        : (first?.addresses.get(inside) ?? []).filter(
-            (_, at) => outside === undefined || first?.published.get(inside)?.[at] === outside,
-          ),
+    addressesOf: (inside, outside, published = first?.published) =>
+      (first?.addresses.get(inside) ?? []).filter((_, at) => published?.get(inside)?.[at] === outside),
     replicas: /^\d+$/.test(replicas) ? Number(replicas) : 1,
     profiles: listOf(keys.profiles).map(scalarOf).filter(Boolean),
     warnings: [...[...unset].map(notSet), ...warnings],
@@ -181,9 +191,10 @@ export const valuesOf = (given, variables) =>
     }),
   )
 
-/** @param {import('./yaml.js').Mapping} build @param {Map<string, string>} variables */
-function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inline, args, target }, variables) {
+/** @param {import('./yaml.js').Mapping} build @param {Map<string, string>} variables @param {(clause: string) => void} warn */
+function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inline, args, target }, variables, warn) {
   const text = scalarOf(inline) || readText(resolve(String(context), scalarOf(dockerfile) || 'Dockerfile'))
+  if (text === undefined) warn('is missing, so its settings and logins are not applied')
   return readDockerfile(text ?? '', String(context), valuesOf(args, variables), scalarOf(target))
 }
 

@@ -64,6 +64,8 @@ export function parse(script) {
       if (isInTest) words.push(']]')
       commands.push({ words: isInTest ? ['[['] : [], after: token })
     } else if (IS_REDIRECTION.test(token)) {
+      // Without a program, it only redirects the rest of the script.
+      if (words.length === 1 && words[0] === 'exec') words[0] = ':'
       redirection = { operator: token }
       if (token[0] === '<') command.input = redirection
       if (/^>>?$/.test(token)) command.output = redirection

@@ -13,7 +13,7 @@ export { UNKNOWN }
 /**
  * The fields are those of a service. edits: the variables and files that it changes, each with what may get into it
  * @typedef {{ commands: string[][], inCases: string[][], hereDocuments: string[], edits: string[][], unread: string[],
- *   isCut?: boolean }} Script
+ *   likely: string[][], isCut?: boolean }} Script
  */
 
 /** The work for one service, in characters. The rest of a longer script is not read. */
@@ -32,9 +32,11 @@ const ENDS = new Map(
   Object.entries({ for: 'done', while: 'done', until: 'done', if: 'fi', case: 'esac', '{': '}', '(': ')' }),
 )
 const JUMPS = ['exit', 'return', 'break', 'continue']
+const SCRIPT_NAME = /(^|\/)\w[\w-]*$|\.(sh|bash|env)$/
+const RUNS_NO_FILE = /^(echo|printf|cat|grep|sed|test|\[\[?|ls|chmod|chown)$/
 
 /** @returns {Script} */
-export const emptyScript = () => ({ commands: [], inCases: [], hereDocuments: [], edits: [], unread: [] })
+export const emptyScript = () => ({ commands: [], inCases: [], likely: [], hereDocuments: [], edits: [], unread: [] })
 
 /**
  * @param {{ words: string[], env: Map<string, string>, folder?: string }[]} starts the container's command, or its hooks
@@ -49,12 +51,23 @@ export function commandsOf(starts, files) {
   /** Whether the last command has succeeded. @type {Answer} */ let holds = true
   /** `isAssumed`: this statement has taken a lookup for failed, because the brokers start empty. */
   let [budget, depth, assignments, isUnsure, isAssumed] = [BUDGET, 0, 0, false, false]
+  /** In a `case`, after an error, or in a script that is only named. */ let isUnlikely = false
+  /** These values hold only until their undecided branch ends. @type {[string, string[]][]} */ const passing = []
+  /** The words that may name a script, and the texts of the scripts that were read. @type {Set<string>[]} */
+  const [named, followed] = [new Set(), new Set()]
 
   /** @param {string} name @param {string[]} values */
   function assign(name, values) {
     assignments++
     found.edits.push([name, `${name}=${values}`])
-    variables.set(name, isUnsure ? [UNKNOWN] : values)
+    variables.set(name, isUnlikely ? [UNKNOWN] : values)
+    if (isUnsure) passing.push([name, values])
+  }
+
+  /** @param {number} from an index of `passing` */
+  function forget(from) {
+    for (const [name, values] of passing.splice(from))
+      if (variables.get(name) === values) variables.set(name, [UNKNOWN])
   }
 
   /** @param {string} text @param {number} [most] */
@@ -158,14 +171,14 @@ export function commandsOf(starts, files) {
     const outer = { variables, positional }
     ;[variables, positional] = [new Map(variables), args]
     budget -= variables.size
-    const output = leftBy(JUMPS, read)
+    const output = leftBy([...JUMPS, 'error'], read)
     ;({ variables, positional } = outer)
     return output
   }
 
   /** Returns what the commands print, if they are one pipeline. @param {Command[]} commands */
   function walk(commands, isIf = false) {
-    const outer = { isUnsure, isAssumed }
+    const outer = { isUnsure, isAssumed, isUnlikely, passing: passing.length }
     let output = UNKNOWN
     /** Whether this branch of an `if` runs, and whether an earlier one has. @type {Answer[]} */
     let [branch, taken] = [true, false]
@@ -180,23 +193,27 @@ export function commandsOf(starts, files) {
       if (first === 'then') [branch, taken] = [and(not(taken), holds), or(taken, holds)]
       else if (first === 'elif' || first === 'else') branch = not(taken)
       // After a syntax error, nothing is certain.
-      else if (end === commands.length || /^['"]$/.test(first)) jumps.set('exit', undefined)
+      else if (end === commands.length || /^['"]$/.test(first)) jumps.set('error', undefined)
+      if (first === 'elif' || first === 'else') forget(outer.passing)
       if (/^(then|elif|else|do|['"])$/.test(first)) continue
 
-      const before = holds
+      const [before, assigned] = [holds, passing.length]
       const runs = and(branch, after === '&&' ? holds : after !== '||' || not(holds))
       if (!isIf && after !== '&&' && after !== '||') isAssumed = outer.isAssumed
       isUnsure = outer.isUnsure || !runs || jumps.size > 0
+      isUnlikely = outer.isUnlikely || runs === false || jumps.has('error')
       const pipeline = commands.slice(first === '!' ? at + 1 : at, end + 1)
-      if (runs !== false) output = piped(pipeline)
+      if (runs !== false) output = leftBy(commands[end + 1]?.after === '&' ? JUMPS : [], () => piped(pipeline))
       else if (isAssumed) apart(() => piped(pipeline))
+      if (after === '&&' || after === '||') forget(assigned)
       if (first === '!') holds = not(holds)
       const isStep = commands[end + 1]?.after === '&&' && !(isIf && taken === false)
       if (isStep && !pipeline.some(({ words }) => QUESTION.test(words[0]) || functions.has(words[0]))) holds ??= true
       if (!runs) holds = runs === false ? before : (after === '||' ? or : and)(undefined, holds)
     }
     depth--
-    isUnsure = outer.isUnsure
+    forget(outer.passing)
+    ;({ isUnsure, isUnlikely } = outer)
     return commands.slice(1).every(({ after }) => after === '|') ? output : UNKNOWN
   }
 
@@ -208,7 +225,7 @@ export function commandsOf(starts, files) {
       const [{ words }, body, input] = [commands[at], commands.slice(at + 1, end), inputOf(commands[end], output)]
       budget -= COMMAND_COST + words.join().length
       output = UNKNOWN
-      isUnsure ||= words[0] === 'case'
+      if (words[0] === 'case') isUnsure = isUnlikely = true
       if (words[1] === '()') functions.set(words[0], commands.slice(at + 1, end + 1))
       else if (!ENDS.has(words[0])) output = simple(words, input)
       else if (ENDS.get(words[0]) === 'done') leftBy(['break'], () => loop(words, body, input))
@@ -328,13 +345,11 @@ export function commandsOf(starts, files) {
         else if (!/xargs$/.test(command[0])) visit(command, UNKNOWN)
       return UNKNOWN
     }
-    if (JUMPS.includes(words[0]) || (words[0] === 'exec' && words[1])) return leave(words, input)
+    if (JUMPS.includes(words[0]) || (words[0] === 'exec' && /^[^\d{]/.test(words[1] ?? ''))) return leave(words, input)
     const shell = words[0] === 'echo' ? -1 : words.findIndex((word) => SHELL.test(word))
     const flag = words.findIndex((word, at) => /^-[eilux]*c[eilux]*$/.test(word) && (shell < 0 ? at === 0 : at > shell))
-    // A wrapper's script is not followed, but its commands are named.
-    const wrapped = /^(timeout|nohup)$|wait-for/.test(words[0]) && words.slice(1).find((word) => word.endsWith('.sh'))
-    if (wrapped && flag < 0 && files.has(pathOf(wrapped)))
-      found.inCases.push(...parse(contentsOf(wrapped)).map((one) => one.words))
+    if (words.some((word) => /(^|\/)env$/.test(word)))
+      for (const word of words) if (ASSIGNMENT.test(word)) found.edits.push([word.split('=')[0], word])
     if (words[0] === 'eval') return walk(parse(words.slice(1).join(' ')))
     if (flag >= 0) {
       const [script = '', ...args] = words.slice(flag + 1).filter((word, at) => at > 0 || word[0] !== '-')
@@ -343,20 +358,23 @@ export function commandsOf(starts, files) {
       return apart(() => walk(parse(script)), args.slice(1))
     }
     found[isUnsure ? 'inCases' : 'commands'].push(words)
+    if (isUnsure && !isUnlikely) found.likely.push(words)
     builtin(words, input)
     isAssumed ||= isLookup(words, input)
     holds = !isLookup(words, input) && succeeds(words)
     const isSourced = words[0] === '.' || words[0] === 'source'
-    const at = shell === 0 || isSourced ? words.findIndex((word, index) => index > 0 && !word.startsWith('-')) : 0
+    const at = shell === 0 || isSourced ? words.findIndex((word, index) => index > 0 && !/^-|^pipefail$/.test(word)) : 0
     const path = words[at] ?? ''
     const text = at < 0 ? input : at > 0 || /\/|\.sh$/.test(path) ? contentsOf(path) : UNKNOWN
     const isScript = text !== UNKNOWN && (at !== 0 || path.endsWith('.sh') || /^#!.*sh\b/.test(text))
     const body = functions.get(words[0]) ?? (isScript ? parse(text) : undefined)
     if (!body) {
       if (asksBroker(words)) return LISTING
+      if (!RUNS_NO_FILE.test(words[0])) for (const word of words) if (SCRIPT_NAME.test(word)) named.add(word)
       if (at > 0 || path.endsWith('.sh')) found.unread.push(pathOf(path))
       return outputOf(words, input, (one) => contentsOf(one))
     }
+    followed.add(text)
     if (isScript && !isSourced) return apart(() => walk(body), words.slice(at + 1))
     const locals = body.flatMap((one) => (one.words[0] === 'local' ? one.words : [])).map((word) => word.split('=')[0])
     const outer = { positional, values: locals.map((name) => variables.get(name)) }
@@ -375,7 +393,7 @@ export function commandsOf(starts, files) {
     const givesUp = name === 'exit' && rest.length > 0 && !holds
     // Scripts give up when a broker doesn't come up, which is not the case here.
     if (!givesUp || !(isUnsure || isAssumed))
-      jumps.set(name === 'exec' ? 'exit' : name, (!isUnsure && !givesUp) || undefined)
+      jumps.set(givesUp ? 'error' : name === 'exec' ? 'exit' : name, (!isUnsure && !givesUp) || undefined)
     return UNKNOWN
   }
 
@@ -406,6 +424,13 @@ export function commandsOf(starts, files) {
     variables = new Map([...env].map(([name, value]) => [name, [value]]))
     variables.set('PWD', folder ? [folder] : undefined)
     if (words.length > 0) apart(() => visit(words, UNKNOWN))
+  }
+  // Any program may run a script that it is given, as `tini` does.
+  isUnsure = isUnlikely = true
+  for (const word of named) {
+    if ((budget -= files.targets.length * WORD_COST) <= 0) break
+    for (const text of files.find(word).map((path) => contentsOf(path, '')))
+      if (!followed.has(text)) apart(() => walk(parse(text)), [UNKNOWN])
   }
   // A retry changes nothing more.
   const applied = new Set(found.commands.map(String))

@@ -7,9 +7,9 @@ const STARTS_BROKER =
   /(kafka|zookeeper)-server-start|rabbitmq-server|redpanda start|\/docker\/(run|launch)|\/run\.sh|start-kafka|activemq (console|start)|artemis run/
 const SETTING =
   /^(KAFKA|RABBITMQ|ACTIVEMQ|ARTEMIS)_\w+$|((server|kafka|broker)\.properties|rabbitmq[^/]*\.conf(ig)?|advanced\.config|(activemq|broker)\.xml|(redpanda|bootstrap)\.yaml)$|^\/etc\/rabbitmq/
-const SECURE_LISTENER = /(listeners|protocol[._]map)\W.{0,1000}(sasl|ssl)/i
+const SECURE_LISTENER = /(listeners|protocol[._]map)\W.{0,1000}(sasl|ssl)|^s\W.{0,100}PLAINTEXT.{0,100}(sasl_|ssl)/i
 const ASKS_FOR_LOGIN = new RegExp(
-  String.raw`protocol[._]map=${UNKNOWN}|client[._]auth\W+required|enable_sasl\W+true|default_(user|pass)|load_definitions|definitions\.local|auth_(backends|mechanisms)|ssl_options|AuthenticationPlugin|\b(ACTIVEMQ|ARTEMIS)_\w*PASSWORD`,
+  String.raw`protocol[._]map=${UNKNOWN}|client[._]auth\W+required|enable_sasl\W+true|default_(user|pass)(?![ =:']+guest'?$)|load_definitions|definitions\.local|auth_(backends|mechanisms)|ssl_options|AuthenticationPlugin|\b(ACTIVEMQ|ARTEMIS)_\w*PASSWORD`,
   'im',
 )
 
@@ -26,6 +26,15 @@ export function restrictsMoreThan(applied) {
 }
 
 export const mayRestrict = restrictsMoreThan('')
+
+/** True if these variables say who may connect. They win over those of an env_file. @param {Map<string, string>} env */
+export function settlesAccess(env) {
+  const text = [...env].map((pair) => pair.join('=')).join('\n')
+  const hasProtocols = /^KAFKA_\w*(PROTOCOL_MAP=.|LISTENERS=PLAINTEXT:[^,\n]*(,CONTROLLER:[^,\n]*)?$)/m.test(text)
+  return hasProtocols
+    ? /^KAFKA_\w*LISTENERS=./m.test(text) && !mayRestrict(text)
+    : Boolean(env.get('RABBITMQ_DEFAULT_USER') && env.get('RABBITMQ_DEFAULT_PASS'))
+}
 
 /**
  * Splits a `command` or an `entrypoint` as Compose does, which uses no shell.

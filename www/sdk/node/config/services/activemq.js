@@ -71,10 +71,7 @@ export function activemqService(service, isArtemis) {
     warnings.push(`these elements in the XML of ${name} have no effect here: ${ignored.join(', ')}`)
 
   const { users, doubt } = usersOf(service, xml, read)
-  const isMissing = (/** @type {string} */ path) =>
-    CONFIGS.test(path)
-      ? !files.has(path)
-      : path.endsWith('/conf') && files.locate(path).source && !files.filesIn(path)[0]
+  const isMissing = (/** @type {string} */ path) => CONFIGS.test(path) && !files.has(path)
   const missing = files.targets.filter(isMissing).map((path) => `its ${path} is not mounted from a file that exists`)
   const doubts = [...service.doubts, ...missing, ...(doubt ? [doubt] : [])]
   const login = users || doubts.length > 0 ? loginWith(Object.entries(users ?? {})) : undefined

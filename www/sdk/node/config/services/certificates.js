@@ -1,4 +1,5 @@
 // A service's certificates and keys, from PEM, JKS or PKCS #12.
+import { spawnSync } from 'node:child_process'
 import { X509Certificate, createPrivateKey } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { runInNewContext } from 'node:vm'
@@ -36,13 +37,30 @@ const blocksIn = (text, kind) =>
 /** Throws if one is damaged. @param {string} text */
 export const certificatesIn = (text) => blocksIn(text, 'CERTIFICATE').map((pem) => new X509Certificate(pem))
 
+/** Java reads keys that are encrypted with DES or RC2. Node does so only with a flag. @param {{ key: string, passphrase: string }} options */
+function privateKey(options) {
+  try {
+    return createPrivateKey(options)
+  } catch (error) {
+    if (!options.key.includes('ENCRYPTED') || !/unsupported/i.test(error.message)) throw error
+    const input = JSON.stringify(options)
+    const script = `require('crypto').createPrivateKey(JSON.parse(require('fs').readFileSync(0))).export({ type: 'pkcs8', format: 'pem' })`
+    const child = { input, timeout: DECRYPT_MS_MAX, env: { ...process.env, NODE_OPTIONS: '' } }
+    const pem =
+      decrypted.get(input) ??
+      String(spawnSync(process.execPath, ['--openssl-legacy-provider', '-p', script], child).stdout)
+    decrypted.set(input, pem)
+    return createPrivateKey(pem)
+  }
+}
+
 /**
  * The first key of the text with its chain of certificates, if it has both.
  * @param {string} text @param {string} [passphrase] @returns {Tls | undefined}
  */
 export function pairIn(text, passphrase = '') {
   try {
-    const key = createPrivateKey({ key: blocksIn(text, 'PRIVATE KEY')[0], passphrase })
+    const key = privateKey({ key: blocksIn(text, 'PRIVATE KEY')[0], passphrase })
     const all = certificatesIn(text)
     /** @type {X509Certificate[]} */ const chain = []
     let next = all.find((one) => one.checkPrivateKey(key))

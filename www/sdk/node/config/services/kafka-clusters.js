@@ -28,10 +28,14 @@ export function oneCluster(brokers, senders, given, warn) {
   )
   const all = brokers.map((broker) => {
     const users = added.flatMap(({ user, targets }) => (targets.some((one) => arePeers(one, broker)) ? [user] : []))
-    return { ...broker, listening: listeningOf(broker, demandsOf(broker, users, given, warn)) }
+    /** @type {string[]} */ const warnings = []
+    const demands = demandsOf(broker, users, given, (sentence) => void warnings.push(sentence))
+    return { ...broker, warnings, listening: listeningOf(broker, demands) }
   })
   const [model] = all.toSorted((a, b) => strictness(b) - strictness(a))
   const others = all.filter((one) => strictness(model) > 0 && !isLike(one, model))
+  for (const one of all)
+    if (given.insecure || !others.includes(one)) for (const sentence of one.warnings) warn(sentence)
   if (others.length === 0) return { kept: all, others }
 
   const names = [...new Set(others.map(({ name }) => name))].join(', ')

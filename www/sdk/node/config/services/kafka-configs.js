@@ -33,7 +33,7 @@ export function kafkaConfigs(service) {
   if (startsRedpanda({ ...service, commands: service.startCommands })) return redpandaConfigs(service)
   const start = commands.find((words) => words.some((word) => word.includes('kafka-server-start'))) ?? []
   const path = [
-    ...start.filter((word) => word.endsWith('.properties')),
+    ...propertiesOf(start).flatMap((word) => files.find(word)),
     ...files.targets.filter((target) => posix.basename(target) === 'server.properties'),
     ...PROPERTIES.map((folder) => `${folder}/server.properties`),
   ].find((one) => files.has(one))
@@ -53,6 +53,17 @@ export function kafkaConfigs(service) {
       return name && !value.includes(UNKNOWN) ? [pair(name, value)] : []
     }),
   ]
+}
+
+/** The file that a command gives to kafka-server-start, if any. @param {string[]} words */
+export function propertiesOf(words) {
+  const at = words.findIndex((word) => word.includes('kafka-server-start'))
+  return at < 0
+    ? []
+    : words
+        .slice(at + 1)
+        .filter((word) => !/^-|=/.test(word))
+        .slice(0, 1)
 }
 
 /** @param {string} name @param {string} value @returns {Config} */

@@ -43,7 +43,7 @@ export function listeningOf({ config, published, service, commands }, asked) {
   const demands = new Map(asked)
   /** @param {string} name @param {(typeof listeners)[0]} listener @param {number} inside @param {number} [outside] */
   function offer(name, listener, inside, outside) {
-    const all = service?.hostAddresses(inside).filter((_, at) => published?.get(inside)?.[at] === outside)
+    const all = service?.addressesOf(inside, outside, published)
     const own = asked.get(listener.name)
     if (own && published) demands.set(name, { ...own, addresses: isLoopback(listener.host ?? '') ? [] : all })
   }

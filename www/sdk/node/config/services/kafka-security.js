@@ -3,7 +3,7 @@ import { hasLogin, hasTls, itemsOf, listenersOfFile, protocolOf } from '../../po
 import { checkSecurity } from '../../security/index.js'
 import { UNKNOWN } from '../compose/shell.js'
 import { isFile, isFolder } from '../text-files.js'
-import { byName } from './kafka-configs.js'
+import { byName, propertiesOf } from './kafka-configs.js'
 import { certificateOf, trustedBy } from './kafka-tls.js'
 import { mechanismsOf, usersOfListener } from './kafka-users.js'
 
@@ -59,7 +59,7 @@ export function demandsOf(broker, added, flags, warn) {
       unmet.push({ need: 'login', cause: 'only ACLs keep anonymous clients out, and tabmq has none', flag: '--user' })
     if (
       !protocolOf(config, name) &&
-      (isSecured || /SASL|SSL|TLS/i.test(name + config['listener.security.protocol.map']))
+      (isSecured || /SASL|SSL|TLS|:\s*(,|$)/i.test(name + config['listener.security.protocol.map']))
     )
       unmet.push({ need: 'login', cause: 'listener.security.protocol.map gives it no valid protocol', flag: '--user' })
     else if (isSecured && protocol === 'PLAINTEXT' && config.listeners && port === undefined)
@@ -120,18 +120,18 @@ const deniesAnonymous = (config) =>
 /** Why the broker may ask for more than its listeners show. @param {Broker} broker @param {ListenerConfig[]} listeners */
 function doubtsAbout({ config, configs, commands, service, doubts = [] }, listeners) {
   const words = commands.flat()
+  const isNamed = Boolean(config.listeners || config['advertised.listeners'])
+  // Docker creates a missing folder, so it matters only if the listeners must come from it.
+  const hasProtocols = isNamed && listeners.every(({ name }) => protocolOf(config, name))
+  const started = commands.flatMap(propertiesOf)
   const isNeeded = (/** @type {string} */ path) =>
-    /\/server\.properties$|^\/(mnt\/shared|(opt\/)?bitnami\/kafka|opt\/kafka)\/config$/.test(path)
-  const started = commands.filter((one) => one.join().includes('kafka-server-start')).flat()
-  const missing = [
-    ...(service?.files.targets.filter(isNeeded) ?? []),
-    ...started.filter((word) => word.endsWith('.properties')),
-  ].filter((path) => {
+    ['server.properties', ...started].some((name) => path.endsWith(`/${name}`)) ||
+    (!hasProtocols && /^\/(mnt\/shared|(opt\/)?bitnami\/kafka|opt\/kafka)\/config$/.test(path))
+  const missing = [...(service?.files.targets.filter(isNeeded) ?? []), ...started].filter((path) => {
     const source = service?.files.locate(path).source
-    return source && !(path.endsWith('config') ? isFolder(source) : isFile(source))
+    return source && !(path.endsWith('/config') ? isFolder(source) : isFile(source))
   })
 
-  const isNamed = Boolean(config.listeners || config['advertised.listeners'])
   const written = byName(configs)
   const hints = [
     // Those whose address can't be read are not among the listeners.
@@ -147,8 +147,7 @@ function doubtsAbout({ config, configs, commands, service, doubts = [] }, listen
     /login\.config/.test(config.opts)
   const isHidden =
     listeners.every(({ protocol }) => protocol === 'PLAINTEXT') &&
-    (/SASL|SSL/i.test(hints.join()) ||
-      (hasSettings && (!isNamed || listeners.some(({ name }) => !protocolOf(config, name)))))
+    (/SASL|SSL/i.test(hints.join()) || (hasSettings && !hasProtocols))
   return [
     ...(service?.doubts ?? []),
     ...doubts,

@@ -4,8 +4,9 @@ import { changeOf } from './setup-commands.js'
 
 /** @typedef {import('../../../index.js').TopicSpec} TopicSpec */
 /**
- * service: whose command creates it. commands: those that create and alter it. isVague: some of its settings are unknown
- * @typedef {TopicSpec & { service?: string, commands?: string[][], isVague?: boolean }} Topic
+ * service: whose command creates it. commands: those that create and alter it. isVague: some of its settings are unknown.
+ * isUndecided: its command may not run
+ * @typedef {TopicSpec & { service?: string, commands?: string[][], isVague?: boolean, isUndecided?: boolean }} Topic
  */
 
 /** The flags of `rpk topic create` that have a value. */
@@ -37,10 +38,26 @@ export function topicsOfVariables(env) {
  * @param {Topic[]} known @param {import('../compose/service.js').Service[]} services @returns {Topic[]}
  */
 export function withCommands(known, services) {
-  const created = services.flatMap(({ name, commands }) =>
-    commands.flatMap((words) => createdBy(words).map((spec) => ({ ...spec, service: name, commands: [words] }))),
+  const [created, likely] = [false, true].map((isUndecided) =>
+    services.flatMap((service) =>
+      (isUndecided ? service.likely : service.commands).flatMap((words) =>
+        createdBy(words).map((spec) => ({ ...spec, service: service.name, commands: [words], isUndecided })),
+      ),
+    ),
   )
-  /** @type {Topic[]} */ const topics = [...known, ...created]
+  // A spare topic does less harm than a missing one, but tabmq doesn't choose between two forms of one.
+  /** @type {Map<string, Set<string>>} */ const forms = new Map()
+  for (const { topic, numPartitions, replicationFactor, configEntries } of [...known, ...created, ...likely])
+    forms.set(
+      topic,
+      (forms.get(topic) ?? new Set()).add(JSON.stringify([numPartitions, replicationFactor, configEntries])),
+    )
+  const disputed = new Set(likely.flatMap(({ topic, commands }) => (forms.get(topic)?.size === 1 ? [] : commands)))
+  /** @type {Topic[]} */ const topics = [
+    ...known,
+    ...created,
+    ...likely.filter(({ commands }) => !disputed.has(commands[0])),
+  ]
   const firstByName = new Map([...topics].reverse().map((spec) => [spec.topic, spec]))
   for (const words of services.flatMap(({ commands }) => commands)) {
     const { name = UNKNOWN, configs = [] } = alteredBy(words) ?? {}

@@ -1,4 +1,5 @@
 // The settings of a RabbitMQ service, under the keys of rabbitmq.conf.
+import { mayRestrict } from '../compose/start.js'
 import { settingsOfArguments, settingsOfFile } from './erlang-config.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -21,6 +22,7 @@ const VARIABLES = {
 /** Other images ignore these, and files often have them for the apps. */
 const ONLY_BITNAMI = ['RABBITMQ_USERNAME', 'RABBITMQ_PASSWORD', 'RABBITMQ_VHOST']
 const ARGUMENTS = ['RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS', 'RABBITMQ_SERVER_START_ARGS', 'RABBITMQ_SERVER_ERL_ARGS']
+const LINE = /^[ \t]*([\w.-]+)[ \t]*=(.*)$/gm
 const FOR_ACCESS = /auth_|ssl|listeners|default_(user|pass)|definitions|loopback_users/
 /** In Erlang's syntax, a list replaces all such keys of rabbitmq.conf. */
 const LIST = /^(\w+\.)?listeners\.(tcp|ssl)|^(auth_backends|auth_mechanisms|loopback_users)/
@@ -82,7 +84,8 @@ function read({ env: own, files, images }) {
   )) {
     const text = files.read(path) ?? ''
     if (path.endsWith('.config')) erlang.push([path, text])
-    for (const [, key, value] of text.matchAll(/^[ \t]*([\w.-]+)[ \t]*=(.*)$/gm))
+    else if (mayRestrict(text.replace(LINE, ''))) doubts.push(`a line for logins or TLS in ${path} is not KEY = VALUE`)
+    for (const [, key, value] of text.matchAll(LINE))
       settings.set(
         key,
         valueOf(value.trim()).replace(/\$\((\w+)\)/g, (_, name) => env.get(name) ?? ''),

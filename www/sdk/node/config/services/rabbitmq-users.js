@@ -8,10 +8,13 @@ import { rabbitmqDoubts } from './rabbitmq-conf.js'
 const PASSWORDS = ['RABBITMQ_DEFAULT_PASS', 'RABBITMQ_PASSWORD']
 
 /** True for guest with the password guest. This is needed before a queue server runs. @param {User} user */
-export function isUsualGuest({ name, password, password_hash: encoded }) {
-  if (name !== 'guest' || password !== undefined) return name === 'guest' && password === 'guest'
+export const isUsualGuest = (user) => user.name === 'guest' && hasPassword(user, 'guest')
+
+/** @param {User} user @param {string} expected */
+export function hasPassword({ password, password_hash: encoded }, expected) {
+  if (password !== undefined) return password === expected
   const hash = Buffer.from(typeof encoded === 'string' ? encoded : '', 'base64')
-  const hashed = (/** @type {string} */ algorithm) => createHash(algorithm).update(hash.subarray(0, 4)).update('guest')
+  const hashed = (/** @type {string} */ algorithm) => createHash(algorithm).update(hash.subarray(0, 4)).update(expected)
   return ['sha256', 'sha512', 'md5'].some((algorithm) => hashed(algorithm).digest().equals(hash.subarray(4)))
 }
 
@@ -34,7 +37,7 @@ export function loginDoubts(service, settings) {
       'tabmq has none of its auth_backends',
     mechanisms.length > 0 &&
       !mechanisms.some(([, value]) => /PLAIN|ANONYMOUS/.test(value)) &&
-      'tabmq has none of its auth_mechanisms',
+      `tabmq has none of its auth_mechanisms (${mechanisms.map(([, value]) => value).join(', ')})`,
     listed(/^default_users\./).length > 0 && 'tabmq does not read its default_users',
     /http/.test(settings.get('definitions.import_backend') ?? '') && 'its definitions come from a URL',
     (empty || settings.get('default_pass') === '') && `its ${empty ?? 'default_pass'} is empty`,

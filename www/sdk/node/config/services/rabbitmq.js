@@ -1,4 +1,5 @@
 // A RabbitMQ service: its ports, its default user and virtual host, and its definitions.
+import { DEFINITIONS_BYTES_MAX } from '../compose/service.js'
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { pairIn } from './certificates.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
@@ -11,7 +12,6 @@ import { changeOf } from './setup-commands.js'
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./queue-service.js').PortName} PortName */
 
-const DEFINITIONS_BYTES_MAX = 10 << 20
 /** The keys of each port, its default, and whether it has TLS. @type {[PortName, RegExp, number, boolean][]} */
 const PORTS = [
   ['amqp', /^listeners\.tcp\b/, 5672, false],
@@ -115,7 +115,8 @@ export function rabbitmqService(service, context) {
   const limits = takeLimits(name, settings, warnings)
   const isUsed = (/** @type {string} */ key) =>
     OTHER_KEYS.test(key) || DEFINITIONS_KEYS.includes(key) || PORTS.some(([, pattern]) => pattern.test(key))
-  const idle = [...settings.keys()].filter((key) => !isUsed(key) && !isHarmless(key))
+  const isCause = (/** @type {string} */ key) => doubts[0]?.includes(`its ${key.split('.')[0]}`)
+  const idle = [...settings.keys()].filter((key) => !isUsed(key) && !isCause(key) && !isHarmless(key))
   if (idle.length > 0) warnings.push(`these settings of ${name} have no effect here: ${idle.join(', ')}`)
   const authorities = ports.flatMap(({ tls }) => tls?.ca ?? [])
   const isOpen = doubts.length + authorities.length === 0 && /administrator/.test(jsonOf(guest?.tags) ?? '')

@@ -54,12 +54,6 @@ export function selectServices(services, profiles, warn) {
     else if (service.replicas === 0) skipped.set(service, 'it has no replicas')
     else if (!isActive(service)) skipped.set(service, `only with --compose-profile ${service.profiles[0]}`)
     else if (service.errors.length > 0) throw new Error(`${service.name}: ${service.errors[0]}`)
-    else {
-      for (const sentence of service.warnings) warn(sentence)
-      if (service.edited.length > 0)
-        warn(`ignored what the commands of ${service.name} change in its settings: ${service.edited.join(', ')}`)
-      for (const path of service.files.missing()) warn(`${service.name} mounts ${path}, which is ${absenceOf(path)}`)
-    }
     if (!isActive(service) || service.replicas === 0) roles.delete(service)
     else if (service.images.some((image) => HAS_TOOLS.test(image))) {
       for (const error of service.errors) warn(error)
@@ -70,4 +64,12 @@ export function selectServices(services, profiles, warn) {
     }
   }
   return { roles, skipped }
+}
+
+/** @param {Service} service a broker that starts @param {import('./kafka.js').Warn} warn */
+export function warnAbout(service, warn) {
+  for (const sentence of service.warnings) warn(sentence)
+  if (service.edited.length > 0)
+    warn(`ignored what the commands of ${service.name} change in its settings: ${service.edited.join(', ')}`)
+  for (const path of service.files.missing()) warn(`${service.name} mounts ${path}, which is ${absenceOf(path)}`)
 }

@@ -18,7 +18,7 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
   // In Kafka's metrics, a dot and an underscore are the same, so such names collide.
   const keyOf = (/** @type {string} */ name) => name.replaceAll('.', '_')
   const names = new Map(taken.map((name) => [keyOf(name), name]))
-  /** @type {string[]} */ const lowered = []
+  /** @type {string[][]} */ const [lowered, undecided] = [[], []]
   /** @type {Map<string[], import('./setup-commands.js').Applied>} */ const applied = new Map()
   const usable = topics.flatMap((spec) => {
     const { topic, numPartitions = -1, replicationFactor = -1, configEntries = [], service, commands = [] } = spec
@@ -37,6 +37,7 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
       warn(`the topic ${topic}${of} gets defaults for the settings that only running the commands would tell`)
       mark('some')
     }
+    if (spec.isUndecided) undecided.push(topic + of)
     names.set(keyOf(topic), topic)
     if (replicationFactor > count) lowered.push(topic)
     const entries = [...new Map(configEntries.map(({ name, value }) => [name, String(value)]))].flatMap(
@@ -51,6 +52,8 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
     return { topic, numPartitions, replicationFactor: Math.min(replicationFactor, count), configEntries: entries }
   })
   for (const [words, how] of applied) setup.mark(words, how)
+  if (undecided.length > 0)
+    warn(`these topics are created, although tabmq can't tell whether their script gets there: ${undecided.join(', ')}`)
   if (lowered.length > 0)
     warn(`the replicas of these topics are lowered to ${count}, ${countIs}: ${lowered.join(', ')}`)
   return usable
