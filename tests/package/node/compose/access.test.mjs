@@ -179,8 +179,8 @@ test("a queue service whose login or TLS can't be enforced stays closed, and the
     const [one] = plan.queueServices
     const decided = (insecure) =>
       one.ports.flatMap((ports) =>
-        Object.keys(ports.addresses).map((/** @type {'amqp'} */ kind) =>
-          queueAccess(plan, { host: OUTSIDE, insecure }).port(one, ports, kind),
+        Object.keys(ports.addresses).map((kind) =>
+          queueAccess(plan, { host: OUTSIDE, insecure }).port(one, ports, /** @type {'amqp'} */ (kind)),
         ),
       )
     assert.match(String(decided(false)[0].warning), cause)
