@@ -370,3 +370,10 @@ test('on macOS and Windows, a port at which another program answers counts as in
     checkUnused('127.0.0.1', port, 'darwin').catch(({ code }) => code === 'EADDRINUSE'),
   )
 })
+
+test("a script that is mounted over an image's entrypoint sets its logins", (t) => {
+  const service = { image: 'redpandadata/redpanda', ports: ['9092:9092'], volumes: ['./file:/entrypoint.sh'] }
+  const file = 'rpk redpanda start &\nrpk cluster config set enable_sasl true\nrpk security user create ann -p secret'
+  const plan = withServices(t, { service }, { file })
+  assert.deepEqual([plan.kafkaHasLogin, plan.users], [true, { ann: 'secret' }])
+})

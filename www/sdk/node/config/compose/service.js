@@ -13,6 +13,11 @@ import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
 /** Of one service, only so many get a warning. */
 const MISTAKES_MAX = 20
 export const DEFINITIONS_BYTES_MAX = 10 << 20
+/** A file that is mounted there runs in place of the image's. @type {[image: RegExp, path: string][]} */
+const ENTRYPOINTS = [
+  [/redpanda/, '/entrypoint.sh'],
+  [/rabbitmq/, '/usr/local/bin/docker-entrypoint.sh'],
+]
 /** Only Bitnami's image knows the prefix KAFKA_CFG_. A team's own image may be built on it. */
 const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
 
@@ -105,8 +110,11 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     env: new Map([...env, ...valuesOf(variablesOf(hook.environment), variables)]),
     folder: scalarOf(hook.working_dir) || folder,
   }))
+  const replaced = ENTRYPOINTS.flatMap(([image, path]) =>
+    image.test(scalarOf(keys.image)) && files.has(path) ? path : [],
+  )
   const [main, ofHooks, ofBuild] = [
-    [{ words: [...(entrypoint ?? built?.entrypoint ?? []), ...command], env, folder }],
+    [{ words: [...(entrypoint ?? built?.entrypoint ?? replaced), ...command], env, folder }],
     hooks,
     (built?.runs ?? []).map((text) => ({ words: ['sh', '-c', text], env, folder })),
   ].map((starts) => attempt(() => scriptOf(starts, files)) ?? emptyScript())
