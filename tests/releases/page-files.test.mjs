@@ -14,7 +14,15 @@ import { testMore } from '../support/tiers.mjs'
  * The shapes of versions that no release has written. With a release, its files take their place.
  * @type {Record<string, (known: Map<string, string[]>) => string[]>}
  */
-const UNRELEASED = {}
+const UNRELEASED = {
+  'snapshot 7': (known) => [
+    ...known.get('snapshot 3'),
+    '.missing:list',
+    '.positions:list',
+    '.topics[].discarded:list',
+    '.topics[].inherited:object',
+  ],
+}
 
 /** The place and type of each part of a JSON value. @returns {string[]} */
 function partsOf(value, place = '') {
