@@ -51,11 +51,11 @@ export async function asRabbitMq43(t, url) {
       if (!refusal) return void server.write(frame)
       if (refusal === CONNECTION) return void client.write(closing(0))
       for (const waiting of [ofClient, ofServer]) waiting.add(channel)
-      for (const socket of [client, server]) socket.write(closing(channel))
+      server.write(closing(channel))
     })
-    readFrames(
-      server,
-      (frame, channel, method) => (method === CHANNEL_CLOSE_OK && ofServer.delete(channel)) || client.write(frame),
+    // The client hears last, or it could open the channel again while the server still closes it.
+    readFrames(server, (frame, channel, method) =>
+      client.write(method === CHANNEL_CLOSE_OK && ofServer.delete(channel) ? closing(channel) : frame),
     )
   })
   return url.replace(host, address)
