@@ -76,16 +76,21 @@ export class Progress {
 
   /** Takes the lock if `read` had nothing to lock, and stores all that is known. */
   async begin() {
-    const declare = (/** @type {string} */ name, more = {}) =>
-      this.#connection.ask((channel) => channel.assertQueue(name, { arguments: { ...QUEUE_ARGUMENTS, ...more } }))
     if (!this.#channel) {
       // RabbitMQ 4.3 has no consumer timeout for classic queues, and refuses the argument.
-      await declare(RECORDS, { 'x-consumer-timeout': WEEK_MS }).catch(() => declare(RECORDS))
+      // The attempt has its own channel, so that the retry does not reopen one that is still closing.
+      await this.#connection.ask(async (channel) => {
+        const trial = await this.#connection.openChannel()
+        await trial.assertQueue(RECORDS, { arguments: { ...QUEUE_ARGUMENTS, 'x-consumer-timeout': WEEK_MS } }).then(
+          () => trial.close(),
+          () => channel.assertQueue(RECORDS, { arguments: QUEUE_ARGUMENTS }),
+        )
+      })
       const obstacle = await this.#lock()
       if (obstacle || !this.isEmpty)
         throw new KafkaJSNonRetriableError(`Can't migrate to RabbitMQ: ${obstacle ?? 'another migration has just run'}`)
     }
-    await declare(RECEIPTS)
+    await this.#connection.ask((channel) => channel.assertQueue(RECEIPTS, { arguments: QUEUE_ARGUMENTS }))
   }
 
   /** @param {string} key @param {QueueState} state */
