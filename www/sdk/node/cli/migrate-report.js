@@ -157,7 +157,6 @@ export function reportText({ copied, items, leftOut, warnings, needsAnotherRun }
   return textOf([
     ...warnings.flatMap((warning) => (warned.has(warning) ? [] : `warning: ${warning}`)),
     `Migrated and verified: ${isIdle ? 'nothing was left to do' : parts.join(', ') || 'nothing'}.${hasLosses ? ' The accepted losses were left out.' : ''}`,
-    ...(hasLosses ? ['The target differs from the source in what you have accepted with --allow-loss.'] : []),
     ...section('Next', [
       ...(warnings.length > 0 ? [`Read the ${warnings.length > 1 ? 'warnings' : 'warning'} above.`] : []),
       ...(needsAnotherRun ? [ANOTHER_RUN] : switchOver),
