@@ -267,6 +267,7 @@ testMore('each preset loads, and none deletes anything without asking', { timeou
   await page.click('[data-do=stop-demo]')
 
   await switchTo(page, 'rabbitmq')
+  await page.waitForSelector('tabmq-rabbitmq [data-do=presets]')
   for (const [id, ...consumers] of [
     ['hello', 'receiver'],
     ['fanout', 'website', 'newsletter'],
@@ -274,8 +275,15 @@ testMore('each preset loads, and none deletes anything without asking', { timeou
     ['topics', 'korea-desk', 'rain-desk'],
     ['rpc', 'server'],
   ]) {
+    // As on a slow machine, the message is sent before the preset is drawn.
+    const resume = await page.evaluateHandle(() => {
+      const poll = document.querySelector('tabmq-rabbitmq')['poll']
+      poll.refresh = () => {}
+      return () => delete poll.refresh && poll.refresh()
+    })
     await shows(await choosePreset(page, id))
     await send(`to ${id}`)
+    await resume.evaluate((resume) => resume())
     for (const consumer of consumers) await receives(consumer, `to ${id}`)
   }
   await page.getByText('Hello, to rpc!').first().waitFor()

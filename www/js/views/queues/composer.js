@@ -40,9 +40,10 @@ export class Composer {
 
   /** What Send would send while the field is empty. Null if there is nowhere to send it. @returns {Message | null} */
   get message() {
-    const { fields, offered } = this.#stage
+    const { fields, offered, poll, vhost } = this.#stage
     const { composer, samples } = this.#saved
-    const fitted = fields.fitted(offered, composer)
+    // The previous virtual host's scene stays until the next answer, and must not redirect the message.
+    const fitted = (poll.value?.vhost ?? vhost) === vhost ? fields.fitted(offered, composer) : composer
     if (!fitted) return null
     const isAsTyped = this.#hasOwnKey && composer && 'key' in composer && 'key' in fitted
     const message = isAsTyped && fitted.exchange === composer.exchange ? { ...fitted, key: composer.key } : fitted

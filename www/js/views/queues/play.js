@@ -164,7 +164,7 @@ export class QueuePlay extends Stage {
     this.unusedStreams = all.queues.flatMap((one) =>
       one.type === 'stream' && !scene.queues.includes(one) ? one.name : [],
     )
-    return { vhosts, scene }
+    return { vhost, vhosts, scene }
   }
 
   async #import() {

@@ -77,7 +77,7 @@ export class Stage extends View {
     this.changed()
   }
 
-  /** @abstract Asks the server for the scene of `vhost`. @returns {Promise<{ scene: Scene, vhosts?: string[] }>} */
+  /** @abstract Asks the server for the scene of `vhost`. @returns {Promise<{ scene: Scene, vhost?: string, vhosts?: string[] }>} */
   async fetch() {
     return { scene: EMPTY_SCENE }
   }
