@@ -19,11 +19,11 @@ check:          ## what a commit must pass: layout, lints, types, unit tests (ab
 	@scripts/setup.sh test
 	@scripts/test.sh fmt clippy js unit
 
-test:           ## lints, types, native tests, the simulator, wasm-bindgen-test, the package and the page, in Chromium
+test:           ## a quick check of every part: unit tests, wasm-bindgen-test, and the main flows of the package and the page
 	@scripts/setup.sh test
 	@scripts/test.sh quick
 
-test-more:      ## all other tests: clippy, ruff, go vet, the release build, Firefox, WebKit, Java's and Python's clients, examples, bundlers, runtimes, known bugs
+test-more:      ## all other tests: lints, types, the simulator, the release build, Firefox, WebKit, Java's and Python's clients, examples, bundlers, runtimes, known bugs
 	@scripts/setup.sh more
 	@scripts/test.sh more
 

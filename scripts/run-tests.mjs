@@ -7,6 +7,7 @@
 // --list only prints the files. From the environment:
 //
 //   TABMQ_JOBS          how many files run at a time (default: one more than the processors, at most 6)
+//   TABMQ_QUICK_LIST    the list of the quick tier's files (default: tests/quick.txt)
 //   TABMQ_TIME_LIMIT_S  how long one file may take (default: 1200)
 //   TABMQ_SKIPS         a file that gets a line for each skipped test; without it they are listed at the end
 //   TABMQ_BUSY          a file that exists while other work takes the processors; meanwhile one file fewer runs, and none alone
@@ -15,7 +16,7 @@ import { once } from 'node:events'
 import { appendFileSync, closeSync, existsSync, mkdtempSync, openSync } from 'node:fs'
 import { readFileSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { availableParallelism, constants, tmpdir } from 'node:os'
-import { join, relative, resolve } from 'node:path'
+import { dirname, join, relative, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { findBrowsers } from '../tests/support/find-browsers.mjs'
 import { fromRoot } from '../tests/support/root.mjs'
@@ -27,20 +28,24 @@ const TIERS = { quick: ['test', 'testIn'], more: ['testMore', 'testIn'] }
 const BROWSER_COST = 5
 /** How long a file may take to close its browsers when it is ended. */
 const GRACE_MS = 2000
+/** How many of a failed file's last lines the summary repeats. */
+const REPEATED_LINES = 40
 
 /**
- * @typedef {{ path: string, name: string, cost: number, hasBrowser: boolean, isAlone: boolean }} TestFile
- * @typedef {{ failure?: string, skips: string[] }} Result
+ * @typedef {{ path: string, name: string, tiers: string[], cost: number, hasBrowser: boolean, isAlone: boolean }} TestFile
+ * @typedef {{ failure?: string, printed: string, tap: string }} Result
  */
 
 /** The files that are running, by the id of their process group. @type {Map<number, Result>} */
 const running = new Map()
 let isInterrupted = false
+let ended = 0
 
 const [tier, ...words] = process.argv.slice(2)
 if (!Object.hasOwn(TIERS, tier)) refuse('usage: node scripts/run-tests.mjs quick|more [--list] [FOLDER or FILE ...]')
 const jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 1, 6))
 const limitS = numberOf('TABMQ_TIME_LIMIT_S', 1200)
+const listed = filesOf(process.env.TABMQ_QUICK_LIST || fromRoot('tests/quick.txt'))
 const places = words.filter((word) => word !== '--list')
 const files = [...new Set((places.length > 0 ? places : [fromRoot('tests')]).flatMap(find))]
   .flatMap(describe)
@@ -79,16 +84,21 @@ async function runAll() {
   while (isBusy()) await pause(200)
   for (const file of files.filter(({ isAlone }) => isAlone)) results.set(file, await run(file))
 
-  const skips = [...results.values()].flatMap((result) => result.skips)
+  const skips = [...results].flatMap(([{ name }, { tap }]) => skipsOf(tap).map((skip) => `${name}: ${skip}`))
   if (!append('TABMQ_SKIPS', skips)) for (const skip of skips) console.log(`skipped: ${skip}`)
   const failed = [...results].filter(([, { failure }]) => failure)
-  for (const [{ name }, { failure }] of failed) console.log(`${failure}: ${name}`)
+  for (const [{ name }, { failure, printed }] of failed)
+    console.log(`${printed.split('\n').slice(-REPEATED_LINES).join('\n')}\n${failure}: ${name}`)
   console.log(`${files.length - failed.length} of ${files.length} files passed in ${secondsSince(begun)} s`)
+  const taps = [...results.values()].map(({ tap }) => tap).join('')
+  const sum = (/** @type {RegExp} */ line) =>
+    [...taps.matchAll(line)].reduce((all, [, count]) => all + Number(count), 0)
+  console.log(`tests: ${sum(/^# pass (\d+)$/gm)} passed; ${sum(/^# (?:fail|cancelled) (\d+)$/gm)} failed`)
   return failed.length > 0 ? 1 : 0
 }
 
 /** Runs one file, and prints its line; after a failure, its output too. @param {TestFile} file @returns {Promise<Result>} */
-async function run({ path, name }) {
+async function run({ path, name, tiers }) {
   const begun = performance.now()
   const folder = mkdtempSync(join(tmpdir(), 'tabmq-tests-'))
   const [log, tap] = [join(folder, 'log'), join(folder, 'tap')]
@@ -101,7 +111,7 @@ async function run({ path, name }) {
   const child = spawn(process.execPath, [LATE_TIER_UP, '--test', ...reporters, path], {
     cwd: fromRoot(''),
     // With NODE_TEST_CONTEXT, Node takes this for a test within a test, and runs nothing.
-    env: { ...process.env, TABMQ_TIER: tier, NODE_TEST_CONTEXT: undefined },
+    env: { ...process.env, TABMQ_TIER: tiers.join(), NODE_TEST_CONTEXT: undefined },
     stdio: ['ignore', output, output],
     detached: true,
   })
@@ -109,7 +119,7 @@ async function run({ path, name }) {
   await once(child, 'spawn')
   const group = Number(child.pid)
   /** @type {Result} */
-  const result = { skips: [] }
+  const result = { printed: '', tap: '' }
   running.set(group, result)
 
   const late = setTimeout(() => {
@@ -121,15 +131,15 @@ async function run({ path, name }) {
   const seconds = secondsSince(begun)
   await endGroup(group)
   running.delete(group)
-  const printed = readFileSync(log, 'utf8')
-  if (existsSync(tap)) result.skips = skipsOf(readFileSync(tap, 'utf8')).map((skip) => `${name}: ${skip}`)
+  result.printed = readFileSync(log, 'utf8')
+  if (existsSync(tap)) result.tap = readFileSync(tap, 'utf8')
   rmSync(folder, { recursive: true })
   // The signal's handler ends this process, and no other file may begin.
   if (isInterrupted) await new Promise(() => {})
 
   if (code !== 0) result.failure ??= 'failed'
-  console.log(`${result.failure ? 'FAIL' : 'ok  '} ${seconds.padStart(6)} s  ${name}`)
-  if (result.failure) console.log(`${printed}\n${result.failure}: ${name}\n`)
+  console.log(`${result.failure ? 'FAIL' : 'ok  '} ${seconds.padStart(6)} s  ${name} (${++ended}/${files.length})`)
+  if (result.failure) console.log(`${result.printed}\n${result.failure}: ${name}\n`)
   return result
 }
 
@@ -165,6 +175,12 @@ function find(place) {
     .flatMap((entry) => find(join(place, entry.name)))
 }
 
+/** The paths in a list, which are relative to it. @param {string} list */
+function filesOf(list) {
+  const lines = readFileSync(list, 'utf8').match(/^[^#\s].*/gm) ?? []
+  return new Set(lines.flatMap((line) => find(join(dirname(list), line))))
+}
+
 /** Nothing if the file has no tests of the tier. @param {string} path @returns {TestFile[]} */
 function describe(path) {
   const name = relative(process.cwd(), path)
@@ -172,12 +188,13 @@ function describe(path) {
   const imported = /^import \{([^}]*)\} from '[^']*\/tiers\.mjs'/m.exec(source)?.[1].match(/\w+/g)
   if (imported && /^import .*\b(test|it)\b.* from 'node:test'/m.test(source))
     refuse(`${name} would run tests in both tiers: import test from tiers.mjs, not from node:test`)
-  const own = TIERS[tier].filter((register) => (imported ?? ['test']).includes(register))
+  const tiers = listed.has(path) ? [tier] : tier === 'more' ? Object.keys(TIERS) : []
+  const own = tiers.flatMap((one) => TIERS[one]).filter((register) => (imported ?? ['test']).includes(register))
   if (own.length === 0) return []
   const tests = source.match(new RegExp(`^ *(${own.join('|')})\\(`, 'gm'))?.length ?? 0
   const hasBrowser = /\b(open(Chromium|WholeChromium|Firefox|WebKit)|BROWSERS)\b/.test(source)
   const cost = /^\/\/ Takes minutes: /m.test(source) ? Number.MAX_VALUE : tests * (hasBrowser ? BROWSER_COST : 1)
-  return [{ path, name, cost, hasBrowser, isAlone: /^\/\/ Runs alone: /m.test(source) }]
+  return [{ path, name, tiers, cost, hasBrowser, isAlone: /^\/\/ Runs alone: /m.test(source) }]
 }
 
 /** Adds lines to the file that a variable names. False if it names none. @param {string} variable @param {string[]} lines */

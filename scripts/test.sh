@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Runs steps of the tests, and prints the time of each: scripts/test.sh STEP...
 #
-#   quick   `make test`:      fmt native build-quick js wasm tests
-#   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox runtimes bundlers tests-more
+#   quick   `make test`:      unit-quick build-quick wasm tests
+#   more    `make test-more`: native fmt python go clients bugs clippy build js trunk wasm-firefox runtimes bundlers tests-more
 #   release-check, which CI leaves out:
-#                             doc build-quick wasm-quick tests build frameworks owners devtools releases rust suites compare benches
+#                             unit-quick doc build-quick wasm-quick tests build frameworks owners devtools releases rust suites compare benches
 #   parts of other steps:     unit node browser build-lab
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -14,9 +14,9 @@ set -euo pipefail
 cd "$ROOT"
 
 # The longest time of one step, in seconds.
-LIMIT_S=${TABMQ_STEP_LIMIT_S:-3600}
+LIMIT_S=${TABMQ_STEP_LIMIT_S:-5400}
 [[ $LIMIT_S =~ ^[1-9][0-9]*$ ]] || die "TABMQ_STEP_LIMIT_S must be a whole number of seconds, not $LIMIT_S"
-# The wasm that `make test` runs. With `release`, both tiers share one build.
+# The wasm that `make test` runs. With `release`, both tiers share one wasm build, and one native build.
 PROFILE=${TABMQ_TEST_PROFILE:-quick}
 [[ $PROFILE =~ ^(quick|release)$ ]] || die "TABMQ_TEST_PROFILE must be quick or release, not $PROFILE"
 BIN=node_modules/.bin
@@ -33,9 +33,14 @@ step_clippy() {
 }
 step_native() { RUSTC_WRAPPER=${RUSTC_WRAPPER:-$ROOT/scripts/rustc-for-tests.sh} cargo test --quiet --no-fail-fast; }
 step_unit() { RUSTC_WRAPPER=${RUSTC_WRAPPER:-$ROOT/scripts/rustc-for-tests.sh} cargo test --quiet --lib; }
-# ignored_tests FILTER...: runs the ignored native tests of each filter, except those that need a real Kafka
+# Unoptimized, and without the crates that need all others: compiling is most of the time.
+step_unit-quick() {
+  CARGO_PROFILE_DEV_OPT_LEVEL=0 cargo test --quiet --no-fail-fast --lib --workspace --exclude=tabmq{,-api,-lab,-queue-sim,-benches}
+}
+# ignored_tests PROGRAM FILTER...: runs the ignored native tests of each filter, except those that need a real Kafka
 ignored_tests() {
-  local filter test=(cargo test --quiet --test native -- --ignored --skip kafkas_own_brokers)
+  local filter test=(cargo test --quiet --test "$1" -- --ignored --skip kafkas_own_brokers)
+  shift
   for filter in "$@"; do
     # Cargo passes if a filter matches nothing, as it would after a module is renamed.
     [[ $("${test[@]}" --list "$filter") == *': test'* ]] || die "no ignored test matches $filter"
@@ -44,20 +49,20 @@ ignored_tests() {
 }
 # Tests the simulator: it must find each known bug.
 step_bugs() {
-  ignored_tests known_bugs
-  cargo test --quiet --test simulation -- --ignored
+  ignored_tests native known_bugs
+  ignored_tests simulation ''
 }
 # Kafka's Java client and tools, and kafka-python.
 step_clients() {
   if command -v javac >/dev/null && command -v mvn >/dev/null; then
     # Downloads the jars once, before the tests need them side by side.
     scripts/kafka-tools.sh --version >/dev/null
-    ignored_tests other_clients::kafka_clients other_clients::kafka_tools
+    ignored_tests native other_clients::kafka_clients other_clients::kafka_tools
   else
     echo "Kafka's Java client and tools (they need a JDK and Maven)" >>"$TABMQ_SKIPS"
   fi
   if command -v python3 >/dev/null; then
-    ignored_tests other_clients::kafka_python
+    ignored_tests native other_clients::kafka_python
   else
     echo "kafka-python (it needs Python)" >>"$TABMQ_SKIPS"
   fi
@@ -82,8 +87,7 @@ step_js() {
   # The last ones check the package's types with the strict settings of an app.
   for project in tsconfig.json {tests,benches}/tsconfig.json tests/package/types/tsconfig*.json; do $BIN/tsc --project "$project"; done
 }
-# A missing linter is reported in the summary. Unlike a skipped test, it does not fail CI.
-not_linted() { echo "not linted: $*" >>"$TABMQ_NOTES"; }
+not_linted() { echo "the lints of $*" >>"$TABMQ_SKIPS"; }
 step_python() {
   scripts/setup.sh ruff
   if [ -x "$CACHE/bin/ruff" ]; then "$CACHE/bin/ruff" check --quiet --no-cache --config ruff.toml .; else not_linted "Python (ruff is missing)"; fi
@@ -187,20 +191,20 @@ beside() {
 }
 not_run() { echo "== $*: not run, because the build has failed" >>"$work/results"; }
 tier_quick() {
-  beside fmt native
-  local build=build-quick
-  if [ "$PROFILE" = release ]; then build=build; fi
-  if run $build; then run js wasm tests || true; else not_run js wasm tests; fi
+  local rust=unit-quick build=build-quick
+  if [ "$PROFILE" = release ]; then rust=native build=build; fi
+  beside $rust
+  if run $build; then run wasm tests || true; else not_run wasm tests; fi
 }
 tier_more() {
-  local on_release=(trunk wasm-firefox runtimes bundlers tests-more)
-  beside python go clients bugs clippy
+  local on_release=(js trunk wasm-firefox runtimes bundlers tests-more) others=(fmt python go clients bugs clippy)
+  if [ "$PROFILE" = release ]; then beside "${others[@]}"; else beside native "${others[@]}"; fi
   if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi
 }
 # The quick build comes first, so that the release build is the one that stays in dist/.
 tier_release-check() {
   local on_release=(frameworks owners devtools releases rust suites compare benches)
-  beside doc
+  beside unit-quick doc
   if run build-quick; then run wasm-quick tests || true; else not_run wasm-quick tests; fi
   if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi
 }
@@ -217,8 +221,8 @@ for name in "$@"; do
 done
 
 work=$(mktemp -d)
-export TABMQ_SKIPS=$work/skips TABMQ_NOTES=$work/notes TABMQ_BUSY=$work/busy
-touch "$TABMQ_SKIPS" "$TABMQ_NOTES" "$work/results"
+export TABMQ_SKIPS=$work/skips TABMQ_BUSY=$work/busy
+touch "$TABMQ_SKIPS" "$work/results"
 # Ctrl-C does not reach the steps' groups.
 trap 'end_groups "$work"/background.group "$work"/*.group; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM HUP
@@ -230,7 +234,7 @@ for name in "$@"; do
 done
 
 echo
-cat "$work/results" "$TABMQ_NOTES"
+cat "$work/results"
 sed 's/^/skipped: /' "$TABMQ_SKIPS"
 ! grep -q FAILED "$work/results" || die "failed after $SECONDS s"
 [ -z "${CI-}" ] || ! has_avoidable_skips || die "tests were skipped, which CI does not allow"

@@ -21,6 +21,7 @@ async function prepare(t, files) {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-runner-'))
   defer(t, () => rm(folder, { recursive: true }))
   for (const [name, source] of Object.entries(files)) await writeFile(join(folder, `${name}.test.mjs`), source)
+  await writeFile(join(folder, 'quick.txt'), '.')
   const run = (tier, env = {}) => {
     const child = spawn(process.execPath, [fromRoot('scripts/run-tests.mjs'), tier, '.'], {
       cwd: folder,
@@ -30,6 +31,7 @@ async function prepare(t, files) {
         TABMQ_BUSY: '',
         TABMQ_TIME_LIMIT_S: '',
         TABMQ_JOBS: '2',
+        TABMQ_QUICK_LIST: 'quick.txt',
         ...env,
       },
     })
@@ -63,7 +65,7 @@ test('each test runs in its own tier, and only a real skip is listed', async (t)
   const quick = await run('quick').ended
   assert.equal(quick.code, 0, quick.printed)
   assert.equal(await read('ran'), 'quick ')
-  assert.match(quick.printed, /^ok +[\d.]+ s {2}mixed.test.mjs$/m)
+  assert.match(quick.printed, /^ok +[\d.]+ s {2}mixed.test.mjs \([12]\/2\)$/m)
   assert.deepEqual(quick.printed.match(/^skipped.*/gm), ['skipped: plain.test.mjs: needs #1 (no Java)'])
   assert.doesNotMatch(quick.printed, /chatter/)
 
@@ -74,6 +76,12 @@ test('each test runs in its own tier, and only a real skip is listed', async (t)
   await writeFile(path('skips'), 'earlier\n')
   assert.doesNotMatch((await run('quick', { TABMQ_SKIPS: path('skips') }).ended).printed, /skipped/)
   assert.equal(await read('skips'), 'earlier\nplain.test.mjs: needs #1 (no Java)\n')
+
+  await writeFile(path('quick.txt'), '# A comment\nplain.test.mjs\n')
+  await rm(path('ran'))
+  assert.match((await run('quick').ended).printed, /^1 of 1 files passed/m)
+  assert.match((await run('more').ended).printed, /^tests: 2 passed; 0 failed$/m)
+  assert.equal(await read('ran'), 'quick more ')
 })
 
 test('a file that fails beside others fails the run, even if it would pass a second time', async (t) => {
@@ -88,7 +96,7 @@ test('a file that fails beside others fails the run, even if it would pass a sec
   const { code, printed } = await run('quick').ended
   assert.equal(code, 1)
   assert.match(printed, /the first time/)
-  assert.match(printed, /^failed: flaky.test.mjs\n1 of 2 files passed/m)
+  assert.match(printed, /^failed: flaky.test.mjs\n1 of 2 files passed.*\ntests: 1 passed; 1 failed$/m)
 })
 
 test('a file that runs alone begins after the others', async (t) => {
@@ -156,4 +164,6 @@ test('a wrong tier or setting, an empty tier, and a file that would run twice ge
   await refused(/^tabmq: \. has no tests of the tier more\n$/, 'more')
   await writeFile(path('twice.test.mjs'), PLAIN + TIERS.replace('test, ', ''))
   await refused(/^tabmq: twice.test.mjs would run tests in both tiers/, 'quick')
+  await writeFile(path('quick.txt'), 'renamed.test.mjs')
+  await refused(/^tabmq: there is no file or folder renamed.test.mjs/, 'quick')
 })

@@ -1,12 +1,12 @@
-// Which command runs a test. A file whose tests are all for `make test` imports `test` from node:test. Any other file
-// imports its functions from here, and scripts/run-tests.mjs reads that import. `node --test FILE` runs all tests of a file.
+// Which command runs a test. `make test` runs each `test` of the files in tests/quick.txt, and `make test-more` the rest.
+// scripts/run-tests.mjs reads what a file imports from here. `node --test FILE` runs all tests of a file.
 import { test as register } from 'node:test'
 
 /** @param {string} tier */
-const inTier = (tier) => ((process.env.TABMQ_TIER ?? tier) === tier ? register : omit)
+const inTier = (tier) => ((process.env.TABMQ_TIER ?? tier).split(',').includes(tier) ? register : omit)
 const omit = /** @type {typeof register} */ (async () => {})
 
-/** For `make test`: it has the quick build, Node and Chromium, and about ten seconds for a test. */
+/** For `make test`, if the file is listed: it has the quick build, Node and Chromium, and about ten seconds for a test. */
 export const test = inTier('quick')
 
 /** For `make test-more`: slow tests, and those that need the release build, another browser or another language. */
