@@ -1,4 +1,5 @@
 // Decides who may use each port. The readers of a file only report what it asks for, and the ports only obey.
+import { replacesGuest } from './config/services/rabbitmq-definitions.js'
 import { EVERYWHERE, isLoopback } from './ports/hosts.js'
 
 export const THIS_MACHINE = '127.0.0.1'
@@ -48,11 +49,31 @@ export function accessTo({ name, login = false, tls = false, addresses = [''], u
   return { isOpen: false, host: local, login, tls, warning }
 }
 
+/**
+ * The missing files that close a service's ports. Any of them may hold a login, so only a service that shows no login or
+ * TLS can do without them, and only for this machine.
+ * @param {string[]} gaps a clause for each missing file @param {{ isSecured: boolean, isExposed?: boolean }} service
+ */
+export const closingGaps = (gaps, { isSecured, isExposed }) => (isSecured || isExposed ? gaps : [])
+
+/**
+ * True if guest must come through loopback. RabbitMQ would have none, but released programs rely on it.
+ * @param {{ text: string }[]} definitions of the flag or the option @param {Flags} flags
+ */
+export const keepsGuestLocal = (definitions, { host, users }) =>
+  !isLoopback(host) && !users && replacesGuest(definitions)
+
 /** @typedef {import('./config/plan.js').Plan} Plan */
 /** @typedef {import('./config/services/queue-service.js').QueueService} QueueService */
 /** @typedef {import('./ports/queues/queue-ports.js').Service} Ports */
 /** @typedef {Reach & Pick<Ports, 'users' | 'tls'>} Flags */
-/** Those who may reach some data. Without `users`: RabbitMQ's administrators. @typedef {{ name: string, users?: Record<string, string> }} Realm */
+/**
+ * Those who may reach some data.
+ * @typedef {Object} Realm
+ * @property {string} name
+ * @property {Record<string, string>} [users] as at the start. Without them: RabbitMQ's administrators
+ * @property {import('./cli/control/logins.js').Check} [check] takes the place of `users`, if they can change
+ */
 
 /**
  * True if Kafka's ports and the queue server's must not reach each other's data. That is so as soon as a service has a

@@ -14,8 +14,9 @@ const SEED_BYTES = 32
  * @param {import('./credentials.js').Credentials | null} credentials null only asks for the broker's mechanisms
  * @param {(error: KafkaJSSASLAuthenticationError, offered?: string[]) => void} refused is called before the connection
  *   is closed for that. offered: the broker's mechanisms, if it lacks this one
+ * @param {() => void} [finished] is called when the login has succeeded, unless the session has a limit
  */
-export function loggingIn(Login, broker, credentials, refused) {
+export function loggingIn(Login, broker, credentials, refused, finished) {
   const seed = crypto.getRandomValues(new Uint8Array(SEED_BYTES))
   /**
    * Null when it is finished or closed. Any callback can close it.
@@ -50,7 +51,10 @@ export function loggingIn(Login, broker, credentials, refused) {
     for (let bytes; (bytes = login?.popForClient());) hear(bytes.buffer)
     const event = login?.takeEvent()
     if (event) handle(event)
-    else if (login?.isFinished()) release()
+    else if (login?.isFinished()) {
+      release()
+      finished?.()
+    }
   }
 
   function sendToBroker() {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import amqplib from 'amqplib'
 import { WebSocket } from 'ws'
-import { kafkajs, socketTo, tabmq, until } from '../../../support/node.mjs'
+import { defer, kafkajs, socketTo, tabmq, until } from '../../../support/node.mjs'
 import { frameOf } from '../../../support/stomp.mjs'
 
 /**
@@ -29,6 +29,27 @@ export function call(address, login, route, body) {
     headers,
     body: body instanceof ArrayBuffer ? body : JSON.stringify(body),
   })
+}
+
+export const hex = (text) => Buffer.from(text).toString('hex')
+
+/**
+ * For the Kafka requests that kafkajs lacks. A request's `body` follows the client id, in hex with any spaces. The result
+ * follows the correlation id.
+ * @param {import('node:test').TestContext} t @param {string} address
+ * @returns {(key: number, version: number, body: string) => Promise<Buffer>}
+ */
+export function askingAt(t, address) {
+  const socket = socketTo(address)
+  defer(t, () => socket.destroy())
+  const read = (size) => until('the broker answers', () => socket.read(size))
+  return async (key, version, body) => {
+    const frame = Buffer.from('00'.repeat(14) + body.replaceAll(' ', ''), 'hex')
+    frame.writeInt32BE(frame.length - 4)
+    frame.set([0, key, 0, version], 4)
+    socket.write(frame)
+    return (await read((await read(4)).readInt32BE())).subarray(4)
+  }
 }
 
 /** @param {string} address @param {string} login */

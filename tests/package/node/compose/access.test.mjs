@@ -1,5 +1,6 @@
 // Who gets in at each port of a compose file, and whose data they reach.
 import assert from 'node:assert/strict'
+import { pbkdf2Sync } from 'node:crypto'
 import { once } from 'node:events'
 import { rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,10 +8,10 @@ import amqplib from 'amqplib'
 import { queueAccess } from '../../../../www/sdk/node/access.js'
 import { checkUnused } from '../../../../www/sdk/node/ports/bind.js'
 import { certificate } from '../../../support/certificates.mjs'
-import { defer, fetchRequest, kafkajs, sendTo, socketTo, tabmq, until } from '../../../support/node.mjs'
+import { defer, fetchRequest, kafkajs, open, sendTo, socketTo, tabmq, until } from '../../../support/node.mjs'
 import { test, testMore } from '../../../support/tiers.mjs'
 import { client, takenPort } from '../queue-tools.mjs'
-import { GETS_IN, call, start } from './access-tools.mjs'
+import { GETS_IN, askingAt, call, hex, start } from './access-tools.mjs'
 import { folderWith, kafka, withServices } from './tools.mjs'
 
 /** It stands for an address that other machines reach. Only Linux has it without a setup. */
@@ -160,6 +161,8 @@ test("a queue service whose login or TLS can't be enforced stays closed, and the
       mq({}, { command: ['sh', '-c', 'rabbitmq-server & rabbitmqctl change_password guest "$$(vault read)"'] }),
     ],
     [/definitions \/d.json/, ...conf('load_definitions = /d.json')],
+    [/default_username/, ...conf('default_username = rob')],
+    [/load_definition\b/, ...conf('load_definition = /d.json')],
     [/auth_backends/, ...conf('auth_backends.1 = ldap')],
     [/auth_backends/, ...conf('auth_backends.1.authn = internal\nauth_backends.1.authz = http')],
     [/auth_mechanisms \(EXTERNAL\)/, ...conf('auth_mechanisms.1 = EXTERNAL')],
@@ -171,10 +174,10 @@ test("a queue service whose login or TLS can't be enforced stays closed, and the
     [/anonymous/, ...xml('<simpleAuthenticationPlugin anonymousAccessAllowed="true"/><authorizationPlugin/>')],
     [/keystores/, ...xml('<transportConnector uri="ssl://0.0.0.0:61616"/>')],
     [/keystores/, ...xml('<acceptor name="a">tcp://0.0.0.0:61616?sslEnabled=true</acceptor>')],
-    [/activemq.xml is not mounted/, jms({ volumes: ['./missing:/opt/conf/activemq.xml'] })],
+    [/activemq.xml is missing/, jms({ volumes: ['./missing:/opt/conf/activemq.xml'] })],
     [/ARTEMIS_USER/, jms({ image: 'apache/activemq-artemis', environment: { ARTEMIS_USER: 'a' } })],
   ])) {
-    const plan = withServices(t, { service }, { file })
+    const plan = withServices(t, { service }, { file }, { isExposed: true })
     assert.doesNotMatch(plan.warnings.join(), /no effect.*auth_/)
     const [one] = plan.queueServices
     const decided = (insecure) =>
@@ -195,6 +198,110 @@ test("a queue service whose login or TLS can't be enforced stays closed, and the
   }
   const [service, file] = xml('<compositeQueue name="a"/>')
   assert.match(withServices(t, { service }, { file }).warnings.join(), /no effect here: compositeQueue/)
+})
+
+test('a service does without a missing file only if it shows no login, and only for this machine', (t) => {
+  const gone = (target) => ({ volumes: [`./gone:${target}`] })
+  const common = [{ env_file: 'gone' }, { build: './gone' }, { extends: { file: 'gone', service: 's' } }]
+  function outcome(s, isExposed) {
+    const { brokers, queueServices, warnings } = withServices(t, { s }, {}, { isExposed })
+    const causes = queueServices[0]?.doubts ?? [...brokers[0].demands.values()][0].unmet
+    return causes.length > 0 ? 'closed' : /missing/.test(warnings.join()) ? 'warned' : 'open'
+  }
+  for (const [service, environment, ...own] of /** @type {object[][]} */ ([
+    [k(), KIM, gone('/mnt/shared/config/server.properties')],
+    [
+      mq(),
+      { RABBITMQ_DEFAULT_USER: 'rob' },
+      gone('/etc/rabbitmq/rabbitmq.conf'),
+      { ...gone('/a.sh'), command: '/a.sh' },
+    ],
+    [jms(), { ACTIVEMQ_USERNAME: 'jo', ACTIVEMQ_PASSWORD: 'p' }, gone('/opt/activemq/conf')],
+  ]))
+    for (const keys of [...common, ...own]) {
+      const s = { ...service, ...keys }
+      const outcomes = [outcome(s, false), outcome(s, true), outcome({ ...s, environment }, false)]
+      assert.deepEqual(outcomes, ['warned', 'closed', 'closed'], JSON.stringify(s))
+    }
+  for (const keys of [{ volumes: ['named:/opt/activemq/conf'] }, { env_file: [{ path: 'gone', required: false }] }])
+    assert.equal(outcome(jms(keys), true), 'open')
+})
+
+test(
+  "listen's definitions with users leave guest only on loopback",
+  { skip: process.platform !== 'linux' },
+  async (t) => {
+    const cluster = await open(t, { brokers: 1, config: {} })
+    const addresses = await cluster.listen({ host: OUTSIDE, definitions: FILES['users.json'] })
+    for (const login of [...GUEST, RABBIT])
+      assert.equal(await GETS_IN.AMQP(new URL(addresses.amqpUrl).host, login), login === RABBIT, login)
+    const admin = kafkajs([...addresses]).admin()
+    defer(t, () => admin.disconnect())
+    assert.ok(!(await admin.listTopics()).includes('__queues'))
+  },
+)
+
+testMore(
+  "the control port follows the changes of a file's SCRAM users, also without brokers and after a restart",
+  async (t) => {
+    const add = (name) => ({
+      image: 'tools',
+      command: `kafka-configs --alter --user ${name} --add-config SCRAM-SHA-512=[password=old]`,
+    })
+    const services = { k: k(KIM), a: add('a'), b: add('b') }
+    const folder = folderWith(t, { 'compose.yml': { services } })
+    const up = () => start(t, '--config-file', folder, '--data-dir', join(folder, 'data'), '--control-port', '0')
+    let run = await up()
+    const statusOf = async (login, route) => (await call(run.at.control, login, route)).status
+    async function assertOnly(...right) {
+      for (const login of ['a:old', 'b:old', 'b:new', 'b:', KAFKA])
+        assert.equal(await statusOf(login, 'GET /nothing'), [KAFKA, ...right].includes(login) ? 404 : 401, login)
+    }
+    await assertOnly('a:old', 'b:old')
+
+    // SaslHandshake and SaslAuthenticate. AlterUserScramCredentials then deletes a, and gives b another password.
+    const ask = askingAt(t, run.at['Kafka SASL_PLAINTEXT'])
+    await ask(17, 1, `0005 ${hex('PLAIN')}`)
+    await ask(36, 0, `0000000d ${hex('\0kim\0k-secret')}`)
+    const salted = pbkdf2Sync('new', 's', 4096, 64, 'sha512').toString('hex')
+    await ask(51, 0, `00 02 02${hex('a')} 02 00 02 02${hex('b')} 02 00001000 02${hex('s')} 41${salted} 00 00`)
+    for (const action of ['kill', 'start']) {
+      assert.equal(await statusOf('b:new', `POST /brokers/1/${action}`), 200, action)
+      await assertOnly('b:new')
+    }
+    await run.stop()
+    run = await up()
+    await assertOnly('b:new')
+  },
+)
+
+test("a pattern, a fetch session and DescribeLogDirs don't reveal the queues' topic", async (t) => {
+  const services = { k: k({ KAFKA_CREATE_TOPICS: 'events:1:1' }), mq: mq(ROB) }
+  const { at } = await start(t, '--config-file', folderWith(t, { 'compose.yml': { services } }))
+  const ask = askingAt(t, at['Kafka PLAINTEXT'])
+  const namesIn = (response) => ['events', '__queues'].filter((name) => response.includes(name))
+  assert.deepEqual(namesIn(await ask(35, 1, 'ffffffff')), ['events'])
+
+  const partition = (topic) => `00000001 000${topic.length}${hex(topic)} 00000001 ${'00'.repeat(20)} 00100000`
+  const fetch = (session, epoch, topics) =>
+    ask(1, 7, `ffffffff 00000000 00000000 00100000 00 ${session} 0000000${epoch} ${topics} 00000000`)
+  const session = (await fetch('00000000', 0, partition('events'))).toString('hex', 6, 10)
+  assert.notEqual(session, '00000000')
+  const refusal = await fetch(session, 1, partition('__queues'))
+  assert.equal(refusal.readInt16BE(refusal.indexOf('__queues') + 16), 29, 'TOPIC_AUTHORIZATION_FAILED')
+  for (const epoch of [1, 2]) assert.ok(!(await fetch(session, epoch, '00000000')).includes('__queues'))
+
+  // FindCoordinator, and a ConsumerGroupHeartbeat that joins. Its response has the number of topics plus 1 at byte 19.
+  const topics = await until('the member has an assignment', async () => {
+    await ask(10, 0, `0001${hex('g')}`)
+    const response = await ask(
+      68,
+      1,
+      `00 02${hex('g')} 02${hex('m')} 00000000 00 00 0000ffff 01 10${hex('events|__queues')} 00 01 00`,
+    )
+    return response.readInt16BE(5) === 0 && response[18] === 1 && response[19] - 1
+  })
+  assert.equal(topics, 1)
 })
 
 test('a RabbitMQ service has guest only if RabbitMQ would', (t) => {

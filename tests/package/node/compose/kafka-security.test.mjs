@@ -82,6 +82,7 @@ test("a listener whose security can't be read or enforced stays closed, or opens
     [k({ KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN' }), "can't tell"],
     [k({}, { volumes: ['./gone:/mnt/shared/config/server.properties'] }), 'server.properties is missing'],
     [k({}, { volumes: ['./gone:/mnt/shared/config'] }), 'config is missing'],
+    [k({ KAFKA_ADVERTISED_PROTOCOL_NAME: 'A', KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'A:SSL' }), 'KAFKA_PROTOCOL_NAME'],
     [k({}, { env_file: 'gone.env' }), 'gone.env'],
     [k({ ...BOTH, ...jaas(), KAFKA_AUTHORIZER_CLASS_NAME: 'A' }, { ports: ['9094:9094'] }), 'ACLs'],
     [bootstrap('on.yml'), 'finds no users'],
@@ -89,7 +90,7 @@ test("a listener whose security can't be read or enforced stays closed, or opens
     [bootstrap('gone.yml'), 'is missing'],
     [redpanda({ command: 'redpanda start --set redpanda.kafka_api_tls[0].enabled=true' }), "Redpanda's commands"],
   ])) {
-    const plan = withServices(t, { service }, files)
+    const plan = withServices(t, { service }, files, { isExposed: true })
     assert.match(
       outcomeOf(plan),
       new RegExp(`^listener \\w+ stays closed, because .*${cause}.*--insecure-ports`),

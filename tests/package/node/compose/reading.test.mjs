@@ -119,7 +119,6 @@ test('a setup without a login stays open, with a warning for what is not read', 
     kafka(plain, { env_file: 'gone' }),
     kafka(plain, { build: './gone' }),
     kafka(plain, { volumes: ['./gone:/mnt/shared/config'] }),
-    { image: 'apache/activemq-classic', volumes: ['./gone:/opt/activemq/conf'] },
     {
       image: 'rabbitmq',
       env_file: 'gone',
@@ -128,7 +127,12 @@ test('a setup without a login stays open, with a warning for what is not read', 
     adding('default_user = guest'),
     adding('load_definitions = /d/d.json'),
   ]) {
-    const { kafkaHasLogin, queueServices, warnings } = withServices(t, { s }, { 'd.json': { queues: [] } })
+    const { kafkaHasLogin, queueServices, warnings } = withServices(
+      t,
+      { s },
+      { 'd.json': { queues: [] } },
+      { isExposed: true },
+    )
     assert.ok(!kafkaHasLogin && !queueServices[0]?.login, JSON.stringify(s))
     assert.match(warnings[0], /is missing|^ignored what/)
   }
@@ -182,11 +186,8 @@ test('a service is in doubt if what is not read may have a login', (t) => {
   const files = { template: 'default_pass = hunter2', 'broken.config': '[{rabbit, [{default_pass, "hunter2"}].' }
   const doubtsOf = (keys) => rabbitmqDoubts(serviceWith(t, { volumes: ['.:/d'], ...keys }, files)).join()
   for (const keys of [
-    { env_file: 'gone' },
-    { extends: { file: 'gone', service: 's' } },
     { environment: ['RABBITMQ_DEFAULT_PASS: hunter2'] },
     { environment: { RABBITMQ_ADVANCED_CONFIG_FILE: '/d/broken.config' } },
-    { command: '/d/gone.sh' },
     { command: sh('export RABBITMQ_DEFAULT_PASS=hunter2; rabbitmq-server') },
     { command: sh('envsubst </d/template >/etc/rabbitmq/rabbitmq.conf') },
     { command: sh('cp /d/template /etc/rabbitmq/conf.d/') },
@@ -196,7 +197,6 @@ test('a service is in doubt if what is not read may have a login', (t) => {
   ])
     assert.match(doubtsOf(keys), /^(?!.*hunter2).+/, JSON.stringify(keys))
   for (const keys of [
-    { env_file: [{ path: 'gone', required: false }] },
     { command: sh('export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://$(hostname):1; /of/image.sh') },
     { environment: { RABBITMQ_SERVER_START_ARGS: '-rabbit log [{console,[{level,error}]}]' } },
   ])

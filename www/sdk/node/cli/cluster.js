@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
 import { JOURNAL_TOPIC, NAMES_IN_FILES, QUEUE_LINK, isOfStorage, placeAt } from '../../base/index.js'
-import { controlAccess, queueAccess, separatesKafka } from '../access.js'
+import { controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
 import { FROM_COMMAND } from '../ports/kafka/index.js'
 import {
   endWhenAsked,
@@ -22,7 +22,7 @@ import { FOR_BROKERS, HELP, OPTIONS } from './cluster-flags.js'
 import { readPlan } from './config-files.js'
 import { JournalCommand } from './journal.js'
 import { decidedPorts, hasPorts, portGroupsOf, withoutRunningServices } from './queue-services.js'
-import { hasJournal, readDefinitions, replacesGuest, startQueues } from './queues.js'
+import { hasJournal, readDefinitions, startQueues } from './queues.js'
 import {
   configFlagsOf,
   listenersOf,
@@ -37,6 +37,7 @@ import { listenerLines, queueRow, rowAt, serviceLines, tableLines } from './summ
 import { configNamed } from '../config/config-names.js'
 import { openControlPort } from './control/port.js'
 import { snapshotToLoad } from './snapshots.js'
+import { kafkaLogins } from './control/kafka-logins.js'
 import { controlLogins } from './control/logins.js'
 import { controlRoutes } from './control/routes.js'
 import { isLoopback } from '../ports/hosts.js'
@@ -86,7 +87,7 @@ const definitions = [
   ...access.started.flatMap((service) => service.definitions.map((file) => ({ flag: '--config-file', ...file }))),
   ...ofFlag,
 ]
-const hasLocalGuest = !isLoopback(host) && !security.users && replacesGuest(ofFlag)
+const hasLocalGuest = keepsGuestLocal(ofFlag, flags)
 if ((values.definitions !== undefined || journal !== undefined) && !describes(plan, 'amqp'))
   queuePorts.amqpPort ??= AMQP_PORT
 if (values.origin && queuePorts.stompWsPort === undefined && !describes(plan, 'stompWs'))
@@ -134,9 +135,10 @@ function originOf({ option, service, port: failed }) {
 
 /**
  * Opens the ports for Kafka's clients, unless a compose file has only other brokers.
- * @param {import('../../index.js').Cluster} cluster @param {(row: import('./summary.js').Row) => void} report
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {Pick<import('../ports/kafka/configured-listeners.js').Command, 'report' | 'opened'>} callbacks
  */
-async function listen(cluster, report) {
+async function listen(cluster, callbacks) {
   // `--port 0` only asks for free ports. Setups without a login have always got a Kafka port with it.
   const asking = ['brokers', 'listener', 'advertise', 'topic', ...(isSeparate && binding.freePorts ? [] : ['port'])]
   const isAskedFor = asking.some((option) => option in values)
@@ -155,7 +157,7 @@ async function listen(cluster, report) {
         usersAreFromFiles: !security.users,
         tlsIsFromFiles: !security.tls,
         insecure: flags.insecure,
-        report,
+        ...callbacks,
       },
     },
   })
@@ -199,9 +201,11 @@ async function runCluster() {
     ? await startQueues(cluster, definitions, { services: access.started, folder: values['data-dir'] })
     : { queues: undefined, afterReset: async () => {} }
   /** @type {import('./summary.js').Row[]} */ const rows = []
-  const addresses = await listen(cluster, (row) =>
-    rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL' }),
-  )
+  let ofKafka = { users: {} }
+  const addresses = await listen(cluster, {
+    report: (row) => rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL' }),
+    opened: (door, users) => (ofKafka = kafkaLogins(door, users)),
+  })
   const guardsKafka = plan?.kafkaHasLogin && rows.every((row) => !row.isOpen || row.login || row.clientCertificate)
   // The inspector shows Kafka's topics to RabbitMQ's administrators.
   const { urls, services: opened } = queues
@@ -214,7 +218,7 @@ async function runCluster() {
   })
   warnOfQueuePorts()
   if (!rows.some(({ isOpen }) => isOpen)) refuse('no port is open for clients', 2)
-  const kafkaRealm = guardsKafka ? { name: plan.brokers[0].name ?? 'Kafka', users: plan.users ?? {} } : []
+  const kafkaRealm = guardsKafka ? { name: plan.brokers[0].name ?? 'Kafka', ...ofKafka } : []
   const control = controlAccess([kafkaRealm, access.realm ?? []].flat(), flags)
   if (controlPort !== null && control.warning) console.warn(`tabmq: ${printable(control.warning)}`)
   cluster.on('event', (event) => {

@@ -6,7 +6,7 @@
 import { randomUUID, scryptSync } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { hasPassword } from '../config/services/rabbitmq-users.js'
+import { hasPassword } from '../config/services/rabbitmq-definitions.js'
 import { readText } from '../config/text-files.js'
 import { rename } from '../folder/rename.js'
 

@@ -4,8 +4,7 @@ import { importAmqp } from '../../platform/index.js'
 import { refuse } from './arguments.js'
 import { keepChangedUsers } from './file-users.js'
 import { jsonText } from '../config/json-text.js'
-import { needsUser, usersIn } from '../config/services/rabbitmq-definitions.js'
-import { isUsualGuest } from '../config/services/rabbitmq-users.js'
+import { needsUser } from '../config/services/rabbitmq-definitions.js'
 import { readLimited } from '../config/text-files.js'
 
 /** The largest request that the queue server takes. */
@@ -78,10 +77,4 @@ export async function hasJournal(cluster) {
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
   const { topics } = await admin.describeTopics().finally(() => admin.disconnect())
   return topics.some(({ name }) => name === JOURNAL_TOPIC)
-}
-
-/** True if they have users, and guest is none of them. @param {Definitions[]} definitions */
-export function replacesGuest(definitions) {
-  const users = usersIn(definitions)
-  return users.length > 0 && !users.some(isUsualGuest)
 }

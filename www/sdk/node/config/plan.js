@@ -96,7 +96,7 @@ export function planOf(files, given, warn) {
       kafkaHasLogin: demands.some(needsLogin),
       /** True if `--user` applies to the queue server's ports. */
       queuesTakeUsers,
-      queueServices: queueServicesOf(roles, { setup, hasUsers: queuesTakeUsers, warn }),
+      queueServices: queueServicesOf(roles, { setup, hasUsers: queuesTakeUsers, isExposed: given.isExposed, warn }),
     }
     for (const words of commands)
       if (usersOfCommands([words]).some(([name]) => Object.hasOwn(plan.users ?? {}, name))) setup.mark(words)
@@ -131,13 +131,13 @@ function warnOfSharedPorts(brokers, warn) {
  * @param {Omit<import('./services/rabbitmq.js').Context, 'senders'>} context
  */
 function queueServicesOf(roles, context) {
-  const { warn } = context
+  const { isExposed, warn } = context
   const [first] = [...roles.keys()].filter((service) => roles.get(service) === 'rabbitmq')
   const others = [...roles.keys()].filter((service) => roles.get(service) !== 'rabbitmq')
   const services = [...roles].flatMap(([service, role]) => {
     if (role === 'rabbitmq')
       return rabbitmqService(service, { ...context, senders: [service, ...(service === first ? others : [])] })
-    return role === 'activemq' || role === 'artemis' ? activemqService(service, role === 'artemis') : []
+    return role === 'activemq' || role === 'artemis' ? activemqService(service, role === 'artemis', isExposed) : []
   })
   for (const sentence of services.flatMap((service) => service.warnings)) warn(sentence)
   return services
@@ -188,13 +188,13 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
       warn(`${name} has ${replicas} replicas, but a cluster has at most ${BROKERS_MAX} brokers`)
     const read = (/** @type {string} */ path) => mounted.read(path)
     const bytes = (/** @type {string} */ path) => mounted.bytes(path)
-    const { configs, doubts } = startsRedpanda({ ...service, commands: service.startCommands })
+    const { configs, ...unknown } = startsRedpanda({ ...service, commands: service.startCommands })
       ? readRedpanda(
           service,
           senders.filter((one) => !services.includes(one)),
         )
-      : { configs: kafkaConfigs(service), doubts: [] }
-    const common = { ...described(configs, service.env), service, name, images, commands, read, bytes, doubts }
+      : { configs: kafkaConfigs(service) }
+    const common = { ...described(configs, service.env), service, name, images, commands, read, bytes, ...unknown }
     return Array.from({ length: Math.min(replicas, BROKERS_MAX) }, (_, at) => ({
       ...common,
       published: service.published(at),

@@ -1,6 +1,7 @@
 // `cluster.listen` in Node: the ports are this process's own, and threads of their own serve them.
 import {
   PORT_MAX,
+  QUEUE_LINK,
   TabmqOptionError,
   anything,
   by,
@@ -11,6 +12,7 @@ import {
   text,
   whole,
 } from '../../base/index.js'
+import { keepsGuestLocal } from '../access.js'
 import { advertiseRule } from './kafka/advertised.js'
 import { FROM_COMMAND, configuredListeners } from './kafka/configured-listeners.js'
 import { usersOfFiles, withinFile } from './kafka/listener-access.js'
@@ -74,7 +76,9 @@ export async function listen(door, given) {
     const security = { users: secured.users && Object.fromEntries(secured.users), tls: secured.tls }
     const options = { host, origins: [...origins], stompDialect, ...security, ...forQueues }
     if (hasQueues) queuePorts = await listenForQueues(door, options)
-    await listening.open(command?.usersAreFromFiles ? usersOfFiles(open, warn) : secured.users)
+    const admitted = command?.usersAreFromFiles ? usersOfFiles(open, warn) : secured.users
+    await listening.open(admitted)
+    command?.opened?.(door, admitted ?? [])
     door.closed.throwIfAborted()
   } catch (error) {
     listening.end()
@@ -106,6 +110,9 @@ async function listenForQueues(door, { definitions, ...options }) {
   const { openQueuePortsInThread } = /** @type {typeof import('../amqp.js')} */ (/** @type {unknown} */ (module))
   await module.openQueues(tab, { definitions: /** @type {string} */ (definitions) })
   if (definitions !== undefined) options.amqpPort ??= 0
+  const json = typeof definitions === 'string' ? definitions : JSON.stringify(definitions ?? {})
+  options.hasLocalGuest = keepsGuestLocal([{ text: json }], options)
+  if (options.hasLocalGuest) await Object(tab)[QUEUE_LINK].hideTopics([])
   // tabmq/amqp has copies of the error classes. A program checks for the classes of this bundle.
   return openQueuePortsInThread(tab, door, options).catch((error) => {
     throw restored(flattened(error))

@@ -1,13 +1,20 @@
 // Checks the logins at the control port. access.js decides whose they are.
 import { createHash, timingSafeEqual } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { once } from 'node:events'
 import { loginOf } from '../../ports/queues/management-port.js'
 import { Refusal } from './port.js'
 
-/** The time that the queue server gets to check a login, in ms. */
+/** The time that the brokers or the queue server get to check a login, in ms. */
 const CHECK_MS = 5000
 
+/** @typedef {{ user: string, password: string }} Login */
+/** Rejects if the server can't tell now. @typedef {(login: Login, signal: AbortSignal) => Promise<boolean>} Check */
+
 const digest = (/** @type {string} */ text) => createHash('sha256').update(text).digest()
+
+/** @param {[name: string, password: string, mechanism?: string][]} users @param {Login} login */
+export const isAmong = (users, { user, password }) =>
+  users.some(([name, own]) => name === user && timingSafeEqual(digest(own), digest(password)))
 
 /**
  * @param {ReturnType<typeof import('../../access.js').controlAccess>} access
@@ -15,25 +22,43 @@ const digest = (/** @type {string} */ text) => createHash('sha256').update(text)
  * @returns {(authorization: string, route: string) => Promise<void>} rejects with a Refusal
  */
 export function controlLogins({ realms, openRoutes, advice }, queues) {
-  /** Who has stopped the queue server by killing the brokers must be able to start them. @type {Map<string, string>} */
-  const administrators = new Map()
-
-  /** @param {import('../../access.js').Realm} realm @param {{ user: string, password: string }} login */
-  async function admits({ users }, login) {
-    const { user, password } = login
-    if (!users && queues && (user !== 'guest' || password !== 'guest')) {
-      const asked = queues.request({ method: 'GET', path: '/api/whoami', login }).catch(() => undefined)
-      const { status = 503, body = '' } = (await Promise.race([asked, sleep(CHECK_MS, undefined)])) ?? {}
-      if (status === 200 && JSON.parse(body).tags.includes('administrator')) administrators.set(user, password)
-      else if (status < 500 && administrators.get(user) === password) administrators.delete(user)
-    }
-    const known = (users ? new Map(Object.entries(users)) : administrators).get(user)
-    return known !== undefined && timingSafeEqual(digest(known), digest(password))
+  /** @type {Check} */
+  async function isAdministrator(login) {
+    if (!queues || (login.user === 'guest' && login.password === 'guest')) return false
+    const { status, body } = await queues.request({ method: 'GET', path: '/api/whoami', login })
+    if (status >= 500) throw new Error(body)
+    return status === 200 && JSON.parse(body).tags.includes('administrator')
   }
 
+  const checks = realms.map(({ users, check }) =>
+    remembering(check ?? (users ? async (login) => isAmong(Object.entries(users), login) : isAdministrator)),
+  )
   return async (authorization, route) => {
     const login = loginOf(authorization)
-    for (const realm of openRoutes.includes(route) ? [] : realms)
-      if (!login || !(await admits(realm, login))) throw new Refusal(401, advice)
+    for (const admits of openRoutes.includes(route) ? [] : checks)
+      if (!login || !(await admits(login))) throw new Refusal(401, advice)
+  }
+}
+
+/**
+ * Who has killed the brokers must be able to start them, so a server's last answer holds while it gives none.
+ * @param {Check} check @returns {(login: Login) => Promise<boolean>}
+ */
+function remembering(check) {
+  /** @type {Map<string, Login>} */ const admitted = new Map()
+  return async (login) => {
+    const own = digest(`${login.user}:${login.password}`).toString('hex')
+    // This request may kill the brokers, so it is the last chance to learn that another login was revoked.
+    const updates = [...new Map(admitted).set(own, login)].map(async ([key, one]) => {
+      const ended = new AbortController()
+      const timer = setTimeout(() => ended.abort(), CHECK_MS)
+      const answer = await Promise.race([check(one, ended.signal), once(ended.signal, 'abort')]).catch(() => {})
+      clearTimeout(timer)
+      ended.abort()
+      if (answer === true) admitted.set(key, one)
+      if (answer === false) admitted.delete(key)
+    })
+    await Promise.all(updates)
+    return admitted.has(own)
   }
 }

@@ -40,6 +40,7 @@ const DEPTH_MAX = 20
  * @property {string[]} unset the variables that it uses, and that are not set
  * @property {string[]} ignored what is wrong in it, each with a reason and without its value
  * @property {string[]} doubts as those of a service
+ * @property {string[]} gaps as those of a service
  * @property {string[]} errors they count only if the service is started
  */
 
@@ -48,7 +49,7 @@ const DEPTH_MAX = 20
  * @param {Map<string, string>} variables @returns {Declaration}
  */
 export function declarationOf(service, folder, variables) {
-  /** @type {Declaration} */ const declaration = { keys: {}, unset: [], ignored: [], doubts: [], errors: [] }
+  /** @type {Declaration} */ const declaration = { keys: {}, unset: [], ignored: [], doubts: [], gaps: [], errors: [] }
   const lookup = {
     get: (/** @type {string} */ name) => variables.get(name),
     unset: (/** @type {string} */ name) => void declaration.unset.push(name),
@@ -145,6 +146,7 @@ export const merged = (base, over) => ({
   unset: [...new Set([...(base?.unset ?? []), ...over.unset])],
   ignored: [...new Set([...(base?.ignored ?? []), ...over.ignored])],
   doubts: [...new Set([...(base?.doubts ?? []), ...over.doubts])],
+  gaps: [...new Set([...(base?.gaps ?? []), ...over.gaps])],
   errors: [...new Set([...(base?.errors ?? []), ...over.errors])],
 })
 

@@ -93,9 +93,9 @@ export class ContainerFiles {
   missing() {
     return [...this.#mounts].flatMap(([target, { source }]) =>
       source &&
-      (/\/conf(ig|\.d)?$/.test(target)
+      (/\/(conf(ig|\.d)?|etc\/redpanda)$/.test(target)
         ? !isFolder(source)
-        : /[^/]\.(conf|config|json|properties|pem|xml|sh)$|^\/run\/secrets\/[^/]+$/.test(target)) &&
+        : /[^/]\.(conf|config|json|properties|pem|xml|yaml|sh)$|^\/run\/secrets\/[^/]+$/.test(target)) &&
       !isFile(source)
         ? source
         : [],

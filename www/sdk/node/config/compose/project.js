@@ -78,7 +78,7 @@ export function loadProject(files, env) {
     if (!other || declarationsOf(other, service).length === 0) {
       const gap = `extends ${service}, which is missing from ${path ?? file.path}`
       warnings.push(service ? `${name} ${gap}` : `the extends of ${name} names no service`)
-      return { ...own, keys, doubts: [...own.doubts, service ? `it ${gap}` : 'its extends names no service'] }
+      return { ...own, keys, gaps: [...own.gaps, service ? `it ${gap}` : 'its extends names no service'] }
     }
     const base = extended(other, service, path ? dirname(path) : folder, variables, depth + 1)
     const whole = merged(merged(undefined, base), { ...own, keys })
@@ -138,8 +138,8 @@ export function loadProject(files, env) {
   const services = [...declared].map(([name, { declaration, variables: own }]) => {
     const lenders = new Set(listOf(declaration.keys.volumes_from).map((entry) => scalarOf(entry).split(':')[0]))
     const volumes = [...lenders, name].flatMap((one) => listOf(declared.get(one)?.declaration.keys.volumes))
-    const [keys, doubts] = [{ ...declaration.keys, volumes }, [...declaration.doubts, ...missing]]
-    return serviceOf(name, { ...declaration, keys, doubts }, own, resources)
+    const [keys, gaps] = [{ ...declaration.keys, volumes }, [...declaration.gaps, ...missing]]
+    return serviceOf(name, { ...declaration, keys, gaps }, own, resources)
   })
   return {
     services,

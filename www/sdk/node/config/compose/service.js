@@ -36,6 +36,7 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string[]} unread the scripts that it runs, and that the files don't have
  * @property {string[]} edited the settings of a broker that its commands change, which tabmq doesn't follow
  * @property {string[]} doubts why it may ask for a login or TLS that tabmq can't see, each as a clause
+ * @property {string[]} gaps the missing files that may have any setting, each as a clause
  * @property {(replica?: number) => Map<number, number[]> | undefined} published the host's ports by the container's;
  *   undefined in the host's network
  * @property {(inside: number, outside?: number, published?: Map<number, number[]>) => string[]} addressesOf the host's addresses at which
@@ -65,23 +66,23 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     }
   }
 
-  const built = keys.build
-    ? attempt(() =>
-        builtBy(mappingOf(keys.build), variables, (clause) => warnings.push(`the Dockerfile of ${name} ${clause}`)),
-      )
-    : undefined
-  /** @type {Map<string, string>} */ const env = new Map()
   const given = valuesOf(keys.environment, variables)
+  const gaps = [...problems.gaps]
+  /** @param {string} kind of a file that gives variables @param {string} path */
+  function lacks(kind, path) {
+    warnings.push(`the ${kind} ${path} of ${name} is ${absenceOf(path)}`)
+    if (!settlesAccess(given)) gaps.push(`its ${kind} ${path} is ${absenceOf(path)}`)
+  }
+
+  const built = keys.build ? attempt(() => builtBy(mappingOf(keys.build), variables, lacks)) : undefined
+  /** @type {Map<string, string>} */ const env = new Map()
   const lookup = {
     get: (/** @type {string} */ variable) => variables.get(variable) ?? given.get(variable) ?? env.get(variable),
     unset: (/** @type {string} */ variable) => void unset.add(variable),
   }
   for (const { path, required, format } of listOf(keys.env_file).map(mappingOf)) {
     const text = attempt(() => readText(String(path)))
-    if (text === undefined && required !== 'false') {
-      warnings.push(`the env_file ${path} of ${name} is ${absenceOf(String(path))}`)
-      if (!settlesAccess(given)) doubts.push(`its env_file ${path} is ${absenceOf(String(path))}`)
-    }
+    if (text === undefined && required !== 'false') lacks('env_file', String(path))
     const parse = format === 'raw' ? parseRawEnvFile : parseEnvFile
     for (const pair of attempt(() => parse(text ?? '', lookup), `${path}: `) ?? []) env.set(...pair)
   }
@@ -139,7 +140,7 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     if (isRestricting(text.replace(/load_definitions ?= ?(\S+)/, ifWithUsers)))
       doubts.push(`it sets a login or TLS in ${target} in a way that tabmq doesn't apply`)
   for (const path of main.unread)
-    if (path.startsWith('/') && files.locate(path).source) doubts.push(`its script ${path} is missing`)
+    if (path.startsWith('/') && files.locate(path).source) gaps.push(`its script ${path} is missing`)
 
   if (scalarOf(keys.network_mode).includes(':'))
     warnings.push(`ignored the network_mode of ${name}, and the ports that another container publishes for it`)
@@ -167,6 +168,7 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     unread: [...main.unread, ...ofHooks.unread],
     edited: [...new Set(edits.map(([target]) => target))],
     doubts,
+    gaps,
     published: (replica = 0) =>
       keys.network_mode === 'host'
         ? undefined
@@ -199,10 +201,11 @@ export const valuesOf = (given, variables) =>
     }),
   )
 
-/** @param {import('./yaml.js').Mapping} build @param {Map<string, string>} variables @param {(clause: string) => void} warn */
-function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inline, args, target }, variables, warn) {
-  const text = scalarOf(inline) || readText(resolve(String(context), scalarOf(dockerfile) || 'Dockerfile'))
-  if (text === undefined) warn('is missing, so its settings and logins are not applied')
+/** @param {import('./yaml.js').Mapping} build @param {Map<string, string>} variables @param {(kind: string, path: string) => void} lacks */
+function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inline, args, target }, variables, lacks) {
+  const path = resolve(String(context), scalarOf(dockerfile) || 'Dockerfile')
+  const text = scalarOf(inline) || readText(path)
+  if (text === undefined) lacks('Dockerfile', path)
   return readDockerfile(text ?? '', String(context), valuesOf(args, variables), scalarOf(target))
 }
 

@@ -27,7 +27,7 @@ export function restrictsMoreThan(applied) {
 
 export const mayRestrict = restrictsMoreThan('')
 
-/** True if these variables say who may connect. They win over those of an env_file. @param {Map<string, string>} env */
+/** True if these variables say who may connect. They win over an env_file and a Dockerfile. @param {Map<string, string>} env */
 export function settlesAccess(env) {
   const text = [...env].map((pair) => pair.join('=')).join('\n')
   const hasProtocols = /^KAFKA_\w*(PROTOCOL_MAP=.|LISTENERS=PLAINTEXT:[^,\n]*(,CONTROLLER:[^,\n]*)?$)/m.test(text)

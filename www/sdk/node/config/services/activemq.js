@@ -1,5 +1,6 @@
 // An ActiveMQ Classic or Artemis service: its ports and its users.
 import { posix } from 'node:path'
+import { closingGaps } from '../../access.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -34,8 +35,11 @@ const LOGINS = [
   ['AMQ_USER', 'AMQ_PASSWORD'],
 ]
 
-/** The files that decide who may log in. */
-const CONFIGS = /\/((activemq|broker)[\w-]*\.xml|login\.config|(artemis-)?users\.properties)$/
+/** The files that may have any setting, and those that are only for logins. */
+const [CONFIGS, FOR_LOGINS] = [
+  /\/((activemq|broker)[\w-]*\.xml|conf)$/,
+  /\/(login\.config|(artemis-)?users\.properties)$/,
+]
 /** Elements that change where messages go, or who may read them. */
 const IGNORED = [
   'compositeQueue',
@@ -46,8 +50,11 @@ const IGNORED = [
   'divert',
 ]
 
-/** @param {Service} service @param {boolean} isArtemis @returns {import('./queue-service.js').QueueService} */
-export function activemqService(service, isArtemis) {
+/**
+ * @param {Service} service @param {boolean} isArtemis @param {boolean} [isExposed] other machines reach the ports
+ * @returns {import('./queue-service.js').QueueService}
+ */
+export function activemqService(service, isArtemis, isExposed) {
   const { name, files } = service
   const paths = files.targets.flatMap((target) => [
     target,
@@ -71,9 +78,16 @@ export function activemqService(service, isArtemis) {
     warnings.push(`these elements in the XML of ${name} have no effect here: ${ignored.join(', ')}`)
 
   const { users, doubt } = usersOf(service, xml, read)
-  const isMissing = (/** @type {string} */ path) => CONFIGS.test(path) && !files.has(path)
-  const missing = files.targets.filter(isMissing).map((path) => `its ${path} is not mounted from a file that exists`)
-  const doubts = [...service.doubts, ...missing, ...(doubt ? [doubt] : [])]
+  // Docker fills a named volume from the image.
+  const isMissing = (/** @type {string} */ path) =>
+    path.endsWith('/conf') ? files.locate(path).source && !files.filesIn(path).length : !files.has(path)
+  const missing = (/** @type {RegExp} */ pattern) =>
+    files.targets
+      .filter((path) => pattern.test(path) && isMissing(path))
+      .map((path) => `its mounted ${path} is missing`)
+  const isSecured = Boolean(users) || [...served.values()].some(({ secure }) => secure)
+  const gaps = closingGaps([...service.gaps, ...missing(CONFIGS)], { isSecured, isExposed })
+  const doubts = [...service.doubts, ...gaps, ...missing(FOR_LOGINS), ...(doubt ? [doubt] : [])]
   const login = users || doubts.length > 0 ? loginWith(Object.entries(users ?? {})) : undefined
   return { name, ports, definitions: [], login, doubts, users, skippedPorts, warnings }
 }

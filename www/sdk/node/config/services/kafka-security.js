@@ -1,4 +1,5 @@
 // What each listener of a Kafka service asks of its clients, and what of that can't be enforced. access.js decides.
+import { closingGaps } from '../../access.js'
 import { hasLogin, hasTls, itemsOf, listenersOfFile, protocolOf } from '../../ports/kafka/index.js'
 import { checkSecurity } from '../../security/index.js'
 import { UNKNOWN } from '../compose/shell.js'
@@ -19,13 +20,14 @@ const dotted = (name) => name.toLowerCase().replace(/[._-]+/g, '.')
 /**
  * By the listeners' names.
  * @param {Broker} broker @param {import('./kafka-users.js').User[]} added by commands
- * @param {{ hasUsers?: boolean, hasTls?: boolean }} flags @param {Warn} warn @returns {Map<string, Demands>}
+ * @param {{ hasUsers?: boolean, hasTls?: boolean, isExposed?: boolean }} flags
+ * @param {Warn} warn @returns {Map<string, Demands>}
  */
 export function demandsOf(broker, added, flags, warn) {
   const listeners = listenersOfFile(broker.config)
   if (listeners.length > LISTENERS_MAX) throw new Error(`a broker has more than ${LISTENERS_MAX} listeners`)
-  const doubts = doubtsAbout(broker, listeners)
   const isSecured = listeners.some(({ protocol }) => protocol !== 'PLAINTEXT')
+  const doubts = doubtsAbout(broker, listeners, { ...flags, isSecured })
   const hasOpenListener = listeners.some(({ protocol }) => !hasLogin(protocol))
 
   /** @param {ListenerConfig} listener @returns {Demands} */
@@ -117,8 +119,11 @@ const deniesAnonymous = (config) =>
   !/true/i.test(config['allow.everyone.if.no.acl.found']) &&
   !/User:ANONYMOUS/.test(config['super.users'])
 
-/** Why the broker may ask for more than its listeners show. @param {Broker} broker @param {ListenerConfig[]} listeners */
-function doubtsAbout({ config, configs, commands, service, doubts = [] }, listeners) {
+/**
+ * Why the broker may ask for more than its listeners show.
+ * @param {Broker} broker @param {ListenerConfig[]} listeners @param {Parameters<typeof closingGaps>[1]} setup
+ */
+function doubtsAbout({ config, configs, commands, service, doubts = [], gaps = [] }, listeners, setup) {
   const words = commands.flat()
   const isNamed = Boolean(config.listeners || config['advertised.listeners'])
   // Docker creates a missing folder, so it matters only if the listeners must come from it.
@@ -133,7 +138,10 @@ function doubtsAbout({ config, configs, commands, service, doubts = [] }, listen
   })
 
   const written = byName(configs)
+  // wurstmeister's image built its listeners from these until 2018.
+  const oldNames = isNamed ? [] : [config['protocol.name'], config['advertised.protocol.name']].filter(Boolean)
   const hints = [
+    ...oldNames.map((name) => protocolOf(config, name)),
     // Those whose address can't be read are not among the listeners.
     ...[written.listeners, written['advertised.listeners']]
       .flatMap(itemsOf)
@@ -145,14 +153,17 @@ function doubtsAbout({ config, configs, commands, service, doubts = [] }, listen
   const hasSettings =
     Object.keys(config).some((key) => /(?<!zookeeper\.)(sasl\.enabled\.mech|\.sasl\.jaas|ssl\.keystore)/.test(key)) ||
     /login\.config/.test(config.opts)
-  const isHidden =
-    listeners.every(({ protocol }) => protocol === 'PLAINTEXT') &&
-    (/SASL|SSL/i.test(hints.join()) || (hasSettings && !hasProtocols))
+  const isHidden = !setup.isSecured && (/SASL|SSL/i.test(hints.join()) || (hasSettings && !hasProtocols))
+  const hidden =
+    oldNames.length > 0
+      ? 'its broker has SASL or TLS, and tabmq reads KAFKA_LISTENERS instead of the old KAFKA_PROTOCOL_NAME and KAFKA_ADVERTISED_PROTOCOL_NAME'
+      : "its broker has settings for SASL or TLS, but tabmq can't tell for which listener"
+  const allGaps = [...(service?.gaps ?? []), ...gaps, ...missing.map((path) => `its mounted ${path} is missing`)]
   return [
     ...(service?.doubts ?? []),
     ...doubts,
-    ...missing.map((path) => `its mounted ${path} is missing`),
-    ...(isHidden ? ["its broker has settings for SASL or TLS, but tabmq can't tell for which listener"] : []),
+    ...closingGaps(allGaps, { ...setup, isSecured: setup.isSecured || hasSettings }),
+    ...(isHidden ? [hidden] : []),
   ].slice(0, 1)
 }
 

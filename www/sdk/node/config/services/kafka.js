@@ -16,6 +16,7 @@ import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
  * @property {(path: string) => Buffer | undefined} bytes as `read`
  * @property {import('../compose/service.js').Service} [service]
  * @property {string[]} [doubts] why it may ask for more than its configs show
+ * @property {string[]} [gaps] the missing files that may have any setting
  * @property {Map<number, number[]>} [published]
  */
 /** @typedef {(sentence: string) => void} Warn */

@@ -56,8 +56,17 @@ export function takeLimits(name, settings, warnings) {
 export const rabbitmqDoubts = (service) => [
   ...service.doubts,
   ...read(service).doubts,
-  ...withoutFile(service).map((variable) => `the file of ${variable} is missing`),
+  ...withoutFile(service, Object.keys(VARIABLES)),
 ]
+
+/** The missing files that may have any setting. @param {Service} service @param {import('./kafka.js').Warn} warn */
+export function rabbitmqGaps(service, warn) {
+  const { name, files, gaps } = service
+  const named = withoutFile(service, ['RABBITMQ_CONFIG', 'RABBITMQ_ADVANCED_CONFIG'])
+  for (const clause of named) warn(`in ${name}, ${clause}`)
+  const mounted = files.targets.filter((path) => /\.conf(ig)?$/.test(path) && !files.has(path))
+  return [...gaps, ...named, ...mounted.map((path) => `its ${path} is not mounted from a file that exists`)]
+}
 
 /** @param {Service} service */
 function read({ env: own, files, images }) {
@@ -109,12 +118,12 @@ function read({ env: own, files, images }) {
   return { settings, doubts }
 }
 
-/** @param {Service} service */
-const withoutFile = ({ env, files }) =>
-  [...Object.keys(VARIABLES), 'RABBITMQ_CONFIG', 'RABBITMQ_ADVANCED_CONFIG'].flatMap((prefix) => {
+/** @param {Service} service @param {string[]} prefixes */
+const withoutFile = ({ env, files }, prefixes) =>
+  prefixes.flatMap((prefix) => {
     const path = env.get(`${prefix}_FILE`)
     const isMissing = path && !['', '.conf', '.config'].some((ending) => files.has(path + ending))
-    return isMissing ? `${prefix}_FILE` : []
+    return isMissing ? `the file of ${prefix}_FILE is missing` : []
   })
 
 /** @param {string} text after the `=` */

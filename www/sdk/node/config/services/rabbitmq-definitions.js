@@ -1,4 +1,5 @@
-// Fits the definitions of a RabbitMQ service to a server that is not in its container.
+// Reads RabbitMQ's definitions, and fits those of a service to a server that is not in its container.
+import { createHash } from 'node:crypto'
 
 /** @typedef {{ [field: string]: unknown, value?: Record<string, unknown> }} Item */
 
@@ -7,7 +8,7 @@ const URI = /^(amqps?:\/\/)(?:([^/?]*)@)?([^/?:@]+)(?::(\d+))?([/?].*)?$/is
 /** Undefined if they are not JSON, which the queue server reports. @param {string} text @returns {Record<string, unknown> | undefined} */
 function parsed(text) {
   try {
-    return Object(JSON.parse(text))
+    return Object(JSON.parse(text.replace(/^\ufeff/, '')))
   } catch {
     return undefined
   }
@@ -27,6 +28,23 @@ const itemsOf = (definitions, list) => (Array.isArray(definitions?.[list]) ? def
 
 /** @param {{ text: string }[]} files */
 export const usersIn = (files) => files.flatMap(({ text }) => itemsOf(parsed(text), 'users'))
+
+/** True for guest with the password guest. This is needed before a queue server runs. @param {Item} user */
+export const isUsualGuest = (user) => user.name === 'guest' && hasPassword(user, 'guest')
+
+/** @param {Item} user @param {string} expected */
+export function hasPassword({ password, password_hash: encoded }, expected) {
+  if (password !== undefined) return password === expected
+  const hash = Buffer.from(typeof encoded === 'string' ? encoded : '', 'base64')
+  const hashed = (/** @type {string} */ algorithm) => createHash(algorithm).update(hash.subarray(0, 4)).update(expected)
+  return ['sha256', 'sha512', 'md5'].some((algorithm) => hashed(algorithm).digest().equals(hash.subarray(4)))
+}
+
+/** True if they have users, and guest is none of them. @param {{ text: string }[]} files */
+export function replacesGuest(files) {
+  const users = usersIn(files)
+  return users.length > 0 && !users.some(isUsualGuest)
+}
 
 /** True if they define the user, or give it a permission. @param {string} text @param {string} user */
 export const needsUser = (text, user) =>

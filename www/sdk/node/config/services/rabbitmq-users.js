@@ -1,22 +1,12 @@
-// Who can log in to a RabbitMQ service, and what keeps tabmq from knowing that.
-import { createHash } from 'node:crypto'
+// What keeps tabmq from knowing who can log in to a RabbitMQ service.
 import { rabbitmqDoubts } from './rabbitmq-conf.js'
 
-/** @typedef {import('./rabbitmq-definitions.js').Item} User */
+/** The keys that look like those for logins, and the ones of them that tabmq understands. */
+const FOR_LOGINS = /^(default.?(user|pass)|(management.)?load.?def|auth.?(backend|mechanism))/i
+const KNOWN = /^(default_(user|pass)$|(default_user_tags|(management\.)?load_definitions|auth_(backends|mechanisms))\b)/
 
 /** The variables with a password. One that is empty usually comes from a `.env` that is not at hand. */
 const PASSWORDS = ['RABBITMQ_DEFAULT_PASS', 'RABBITMQ_PASSWORD']
-
-/** True for guest with the password guest. This is needed before a queue server runs. @param {User} user */
-export const isUsualGuest = (user) => user.name === 'guest' && hasPassword(user, 'guest')
-
-/** @param {User} user @param {string} expected */
-export function hasPassword({ password, password_hash: encoded }, expected) {
-  if (password !== undefined) return password === expected
-  const hash = Buffer.from(typeof encoded === 'string' ? encoded : '', 'base64')
-  const hashed = (/** @type {string} */ algorithm) => createHash(algorithm).update(hash.subarray(0, 4)).update(expected)
-  return ['sha256', 'sha512', 'md5'].some((algorithm) => hashed(algorithm).digest().equals(hash.subarray(4)))
-}
 
 /**
  * Why tabmq can't check the logins as the service would.
@@ -28,7 +18,8 @@ export function loginDoubts(service, settings) {
   const [backends, mechanisms] = [listed(/^auth_backends\b/), listed(/^auth_mechanisms\b/)]
   // The other backends of a chain only admit further users.
   const hasInternal = backends.some(([key, value]) => /^\w+\.\w+$/.test(key) && /(^|_)internal$/.test(value))
-  const missing = files.targets.filter((path) => /\.conf(ig)?$|\/definitions\.json$/.test(path) && !files.has(path))
+  const missing = files.targets.filter((path) => path.endsWith('/definitions.json') && !files.has(path))
+  const [unknown] = listed(FOR_LOGINS).find(([key, value]) => !KNOWN.test(key) && value !== 'guest') ?? []
   const empty = PASSWORDS.find((name) => env.get(name) === '' && !env.get(`${name}_FILE`))
   return [
     ...rabbitmqDoubts(service),
@@ -38,7 +29,7 @@ export function loginDoubts(service, settings) {
     mechanisms.length > 0 &&
       !mechanisms.some(([, value]) => /PLAIN|ANONYMOUS/.test(value)) &&
       `tabmq has none of its auth_mechanisms (${mechanisms.map(([, value]) => value).join(', ')})`,
-    listed(/^default_users\./).length > 0 && 'tabmq does not read its default_users',
+    unknown && `tabmq does not read its ${unknown}`,
     /http/.test(settings.get('definitions.import_backend') ?? '') && 'its definitions come from a URL',
     (empty || settings.get('default_pass') === '') && `its ${empty ?? 'default_pass'} is empty`,
   ].flatMap((cause) => cause || [])

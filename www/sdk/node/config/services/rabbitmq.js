@@ -1,12 +1,13 @@
 // A RabbitMQ service: its ports, its default user and virtual host, and its definitions.
+import { closingGaps } from '../../access.js'
 import { DEFINITIONS_BYTES_MAX } from '../compose/service.js'
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { pairIn } from './certificates.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
 import { ALL, accountsOf, declaredBy } from './rabbitmq-commands.js'
-import { isHarmless, rabbitmqSettings, takeLimits } from './rabbitmq-conf.js'
-import { jsonOf, localDefinitions, usersIn } from './rabbitmq-definitions.js'
-import { isUsualGuest, loginDoubts } from './rabbitmq-users.js'
+import { isHarmless, rabbitmqGaps, rabbitmqSettings, takeLimits } from './rabbitmq-conf.js'
+import { isUsualGuest, jsonOf, localDefinitions, replacesGuest, usersIn } from './rabbitmq-definitions.js'
+import { loginDoubts } from './rabbitmq-users.js'
 import { changeOf } from './setup-commands.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -53,6 +54,7 @@ const UNSUPPORTED = {
  * @property {Service[]} senders the services whose commands are for this one
  * @property {import('./setup-commands.js').SetupCommands} setup
  * @property {boolean} hasUsers `--user` replaces the default user
+ * @property {boolean} [isExposed] other machines reach the ports
  * @property {import('./kafka.js').Warn} warn
  */
 
@@ -70,6 +72,8 @@ export function rabbitmqService(service, context) {
   const [user, password] = ['default_user', 'default_pass'].map((key) => settings.get(key) || 'guest')
   const vhost = settings.get('default_vhost') || '/'
   const first = { name: user, password, tags: 'administrator' }
+  const isSecured = !isUsualGuest(first) || replacesGuest(mounted) || settings.has('ssl_options.certfile')
+  doubts.push(...closingGaps(rabbitmqGaps(service, context.warn), { ...context, isSecured }))
   // Beside definitions, RabbitMQ creates no default user. One with a password of the file's own does no harm.
   const isWellKnown = password === 'guest' || (user === 'user' && password === 'bitnami')
   const isUnwanted =

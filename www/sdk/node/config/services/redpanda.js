@@ -30,15 +30,15 @@ export const redpandaConfigs = (service) => readRedpanda(service, []).configs
 
 /**
  * @param {Service} service @param {Service[]} senders whose commands may turn SASL on
- * @returns {{ configs: import('../config-file.js').Config[], doubts: string[] }}
+ * @returns {{ configs: import('../config-file.js').Config[], doubts: string[], gaps: string[] }}
  */
 export function readRedpanda(service, senders) {
   const { commands, files, env } = service
-  /** @type {string[]} */ const doubts = []
+  /** @type {string[][]} */ const [doubts, gaps] = [[], []]
   /** @param {string} path */
   function yamlAt(path) {
     try {
-      if (files.targets.includes(path) && !files.has(path)) doubts.push(`its mounted ${path} is missing`)
+      if (files.targets.includes(path) && !files.has(path)) gaps.push(`its mounted ${path} is missing`)
       return mappingOf(parseYaml(files.read(path) ?? '', () => {})[0])
     } catch {
       doubts.push(`its mounted ${path} can't be read`)
@@ -46,7 +46,7 @@ export function readRedpanda(service, senders) {
     }
   }
   const { source } = files.locate(FOLDER)
-  if (source && !isFolder(source)) doubts.push(`its mounted ${FOLDER} is missing`)
+  if (source && !isFolder(source)) gaps.push(`its mounted ${FOLDER} is missing`)
 
   // Its files put a flag and its value into one item, which the image splits.
   const words = commands.flat().flatMap((word) => word.split(/\s+/))
@@ -128,7 +128,7 @@ export function readRedpanda(service, senders) {
     ...security,
     ...Object.fromEntries(Object.entries(PROPERTIES).map(([own, name]) => [name, scalarOf(properties[own])])),
   }
-  return { configs: Object.entries(configs).filter(([, value]) => value), doubts }
+  return { configs: Object.entries(configs).filter(([, value]) => value), doubts, gaps }
 }
 
 /** @param {unknown} value of YAML */

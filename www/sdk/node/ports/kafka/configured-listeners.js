@@ -20,6 +20,7 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
  * @property {boolean} [tlsIsFromFiles] it is then only for the listeners that have SSL
  * @property {boolean} [insecure] of `--insecure-ports`
  * @property {(row: ReturnType<typeof import('./listeners.js').rowOf>) => void} [report] is called for each listener
+ * @property {(door: import('../../../net/listeners.js').Door, users: NonNullable<Demands['users']>) => void} [opened]
  * @typedef {import('./listener-access.js').Demands} Demands
  * @typedef {{ config: Record<string, unknown>, published?: Map<number, number>, demands?: Map<string, Demands> }} Service
  * @typedef {import('./configured-address.js').Configured & { isBetweenBrokers: boolean, demands: Demands }} Configured
