@@ -7,7 +7,12 @@ import { kafka, withServices } from './tools.mjs'
 const CREATE = 'kafka-topics.sh --bootstrap-server k:9092 --create --topic'
 const APPLIED = 'the setup commands are applied without running them'
 const [IN_PART, NOT_APPLIED] = ['the setup commands are applied only in part', 'the setup commands are not applied']
-const FILES = { 'names.txt': 'a\r\n\r\nb', 'shapes.txt': '# name:partitions\na:2\nb:3\n', 'defs.json': '{"queues":[]}' }
+const FILES = {
+  'names.txt': 'a\r\n\r\nb',
+  'shapes.txt': '# name:partitions\na:2\nb:3\n',
+  'defs.json': '{"queues":[]}',
+  'users.json': { vhosts: [{ name: 'v' }], users: [{ name: 'guest', password: 'p' }] },
+}
 
 /** The plan for Kafka, RabbitMQ and a service with this script. */
 function withScript(t, script, mq = {}, given = {}) {
@@ -133,6 +138,42 @@ test("RabbitMQ's tools become definitions", (t) => {
     const { lists, warnings, why } = withScript(t, script)
     assert.deepEqual([lists, warnings, why], [[expected], [], APPLIED], script)
   }
+})
+
+test('undecided commands make topics, configs and queues with a warning, but give no access', (t) => {
+  const alter = 'kafka-configs --alter --topic a --add-config retention.ms=5'
+  const grant = 'rabbitmqctl add_user u p; rabbitmqctl set_permissions guest . . .; rabbitmqadmin import /in/users.json'
+  const make = `make() { shift; t=$1; ${CREATE} $t; ${alter}; rabbitmqadmin declare queue name=q; ${grant}; }`
+  for (const script of [
+    'kafka-topics --list | grep -q a || make - a',
+    'if ! kafka-topics --describe --topic a; then make - a; fi',
+    'until kafka-topics --list | grep a; do make - a; done',
+    'is-prod && n=a && make - $n',
+    '[ -f /flag ] || exit 1; if true; then n=a; fi; make - $n',
+    'set -e; test -f /flag; make - a',
+    'for f in $(ls); do make - a; done',
+  ]) {
+    const { topics, lists, warnings } = withScript(t, `${make}; ${script}`)
+    const declared = [...new Set(lists.flatMap(Object.keys))]
+    assert.deepEqual([topics, declared], ['a:retention.ms=5', ['queues', 'vhosts']], script)
+    assert.match(
+      warnings.join(),
+      /a of init.*ignored .*add_user.*applied .*kafka-configs --alter.*declare queue/,
+      script,
+    )
+  }
+  const both = (n) => `${alter}${n}; rabbitmqctl set_policy p . '{"max-length":${n}}'`
+  const { topics, lists, why } = withScript(t, `${CREATE} a; if is-prod; then ${both(1)}; else ${both(2)}; fi`)
+  assert.deepEqual([topics, lists, why], ['a', [], IN_PART])
+})
+
+test('a password that a script may change closes the ports, unless it stays the same', (t) => {
+  const doubtsOf = (script) => withScript(t, script).queueServices[0].doubts.length
+  const ensure = (user) => `rabbitmqctl add_user ${user} p || rabbitmqctl change_password ${user} p`
+  assert.deepEqual(
+    [ensure('u'), ensure('guest'), 'is-prod && rabbitmqadmin import /in/users.json'].map(doubtsOf),
+    [0, 1, 1],
+  )
 })
 
 test('a shovel that names its own service is local, also after --user has replaced its login', (t) => {

@@ -11,7 +11,7 @@ const TOKEN = new RegExp(
   'gs',
 )
 /** Each of these is a command of its own. */
-const KEYWORDS = new Set('if then elif else do ! {'.split(' '))
+const KEYWORDS = new Set('if then elif else while until do ! {'.split(' '))
 
 /**
  * @typedef {Object} Command

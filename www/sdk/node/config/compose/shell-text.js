@@ -1,4 +1,4 @@
-// What a shell and its simplest tools do with text: parameter expansions, `read`, `echo`, `cat` and `xargs`.
+// What a shell and its simplest tools do with text: parameter expansions, `read`, `test`, `echo`, `cat` and `xargs`.
 
 /** Stands in a word for what only running the script would tell. */
 export const UNKNOWN = '\0'
@@ -69,6 +69,19 @@ export function outputOf([name, ...rest], input, read) {
   if (name === 'echo' && !/^-|\\/.test(rest.join(' '))) return `${rest.join(' ')}\n`
   if (name === 'printf' && rest[0] === '%s\\n') return `${rest.slice(1).join('\n')}\n`
   return UNKNOWN
+}
+
+/** The result of `test`, if the files decide it. @param {string[]} words @param {(path: string) => boolean} isMounted */
+export function tested([name, ...rest], isMounted) {
+  const [a, operator, b, more] = rest.slice(Number(rest[0] === '!'), name === 'test' ? undefined : -1)
+  /** @type {boolean | undefined} */ let holds
+  if (more || rest.join().includes(UNKNOWN)) return undefined
+  if (/^-[nz]$/.test(a) && b === undefined) holds = (a === '-z') === !operator
+  else if (/^([!=]?=|-eq|-ne)$/.test(operator) && !/[*?[]/.test(b)) holds = (a === b) !== /!|ne/.test(operator)
+  // Data volumes are not used, so Kafka's folder is never formatted.
+  else if (a === '-f' && operator)
+    holds = operator.endsWith('/meta.properties') ? false : isMounted(operator) || undefined
+  return holds === undefined ? holds : holds !== (rest[0] === '!')
 }
 
 /** The commands that `xargs` runs. @param {string[]} words after its name @param {string} input */

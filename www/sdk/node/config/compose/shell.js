@@ -2,14 +2,13 @@
 // functions, pipes, `sh -c` and mounted scripts. A command whose condition the files don't decide is listed apart, for a
 // warning.
 import { posix } from 'node:path'
-import { LISTING, QUESTION, TEST, and, asksBroker, isLookup, not, or, succeeds } from './shell-conditions.js'
 import { BRACED, QUOTED, SUBSTITUTION, parse } from './shell-syntax.js'
-import { UNKNOWN, fieldsOf, linesOf, modified, outputOf, xargsCommands } from './shell-text.js'
+import { UNKNOWN, fieldsOf, linesOf, modified, outputOf, tested, xargsCommands } from './shell-text.js'
 
 export { UNKNOWN }
 
 /** @typedef {import('./shell-syntax.js').Command} Command */
-/** @typedef {import('./shell-conditions.js').Answer} Answer */
+/** Undefined if only running the script would tell. @typedef {boolean | undefined} Answer */
 /**
  * The fields are those of a service. edits: the variables and files that it changes, each with what may get into it
  * @typedef {{ commands: string[][], inCases: string[][], hereDocuments: string[], edits: string[][], unread: string[],
@@ -31,9 +30,22 @@ const SHELL = /(^|\/)(ba|a|da|z)?sh$/
 const ENDS = new Map(
   Object.entries({ for: 'done', while: 'done', until: 'done', if: 'fi', case: 'esac', '{': '}', '(': ')' }),
 )
-const JUMPS = ['exit', 'return', 'break', 'continue']
+/** The jump of a script that ends with an error. */
+const FAIL = 'exit 1'
+const JUMPS = ['exit', 'return', 'break', 'continue', FAIL]
+const DECLARES = /^(export|local|declare|readonly)$/
+const TEST = /^(test|\[\[?)$/
+/** Steps do work or wait for a broker, and count as successful. Any other program may be a question, as a lookup is. */
+const STEP =
+  /^(timeout \S+ )?(\S*\/)?(echo|printf|sleep|set|unset|cd|cp|ln|tee|mv|rm|mkdir|touch|chmod|chown|sed|apk|apt-get|nc|cub|rpk|docker\/\w+|(wait|kafka-|rabbitmq)[\w.-]*)( |$)/
+const LOOKUP =
+  / (--)?describe | show (?!overview)| authenticate_user | list_\w*permissions|(?= list).{0,99} (-p|--vhost)|^\S*-consumer/
+const TOOL = /(^|\/)(kafka-[a-z-]+(\.sh)?|rpk|cub|rabbitmq(ctl|admin|-diagnostics))$/
 const SCRIPT_NAME = /(^|\/)\w[\w-]*$|\.(sh|bash|env)$/
 const RUNS_NO_FILE = /^(echo|printf|cat|grep|sed|test|\[\[?|ls|chmod|chown)$/
+
+/** @param {Answer} answer */
+const not = (answer) => (answer === undefined ? answer : !answer)
 
 /** @returns {Script} */
 export const emptyScript = () => ({ commands: [], inCases: [], likely: [], hereDocuments: [], edits: [], unread: [] })
@@ -46,28 +58,32 @@ export function commandsOf(starts, files) {
   const found = emptyScript()
   /** @type {Map<string, string[] | undefined>} */ let variables = new Map()
   /** @type {Map<string, Command[]>} */ const functions = new Map()
-  /** @type {string[]} */ let positional = []
-  /** The jumps that are or may be under way. @type {Map<string, Answer>} */ const jumps = new Map()
+  /** The jump that is under way. */ let jump = ''
+  /** The jumps that may be, each with the length that `assigned` had. @type {Map<string, number>} */ const maybe =
+    new Map()
+  /** @type {[string, string[]][]} */ const assigned = []
   /** Whether the last command has succeeded. @type {Answer} */ let holds = true
-  /** `isAssumed`: this statement has taken a lookup for failed, because the brokers start empty. */
-  let [budget, depth, assignments, isUnsure, isAssumed] = [BUDGET, 0, 0, false, false]
-  /** In a `case`, after an error, or in a script that is only named. */ let isUnlikely = false
-  /** These values hold only until their undecided branch ends. @type {[string, string[]][]} */ const passing = []
+  /** isUnlikely: in a `case`, after an error, or in a script that is only named. isAsked: in a condition */
+  let mode = { isUnsure: false, isUnlikely: false, isAsked: false }
+  let [budget, depth, steps] = [BUDGET, 0, 0]
+  const isSure = () => !mode.isUnsure && !mode.isUnlikely && maybe.size === 0
   /** The words that may name a script, and the texts of the scripts that were read. @type {Set<string>[]} */
   const [named, followed] = [new Set(), new Set()]
 
   /** @param {string} name @param {string[]} values */
   function assign(name, values) {
-    assignments++
     found.edits.push([name, `${name}=${values}`])
-    variables.set(name, isUnlikely ? [UNKNOWN] : values)
-    if (isUnsure) passing.push([name, values])
+    variables.set(name, mode.isUnlikely ? [UNKNOWN] : values)
+    assigned.push([name, values])
   }
 
-  /** @param {number} from an index of `passing` */
+  /** Ends commands that may not have run, so their values and their jump are in doubt. @param {number} from in `assigned` */
   function forget(from) {
-    for (const [name, values] of passing.splice(from))
+    budget -= assigned.length - from
+    for (const [name, values] of assigned.slice(from))
       if (variables.get(name) === values) variables.set(name, [UNKNOWN])
+    if (jump && !maybe.has(jump)) maybe.set(jump, assigned.length)
+    jump = ''
   }
 
   /** @param {string} text @param {number} [most] */
@@ -94,11 +110,13 @@ export function commandsOf(starts, files) {
 
   /** @param {string} text between the braces @returns {string[]} */
   function parameter(text) {
-    const [, name, index = '0', operation] = /^(\w+|[@*])(?:\[([@*]|\d+)\])?(.*)$/s.exec(text) ?? []
+    // The arguments are the array `@`.
+    const plain = text.replace(/^[@*]$|^[1-9]\b/, (at) => `@[${Number(at) ? Number(at) - 1 : at}]`)
+    const [, name, index = '0', operation] = /^(\w+|\?|@(?=\[))(?:\[([@*]|\d+)\])?(.*)$/s.exec(plain) ?? []
     if (!name) return [UNKNOWN]
-    if (name === '@' || name === '*') return operation ? [UNKNOWN] : positional
-    const all = /^\d$/.test(name) ? positional.slice(Number(name) - 1, Number(name)) : variables.get(name)
-    const isWhole = /[@*]/.test(index) || all?.[0] === UNKNOWN
+    if (plain !== text && /[@*]/.test(index)) return variables.get('@') ?? []
+    const all = variables.get(name)
+    const isWhole = /[@*]/.test(index) || (all?.[0] === UNKNOWN && (name !== '@' || all.length === 1))
     const values = (isWhole ? all : all?.slice(Number(index), Number(index) + 1)) ?? []
     const [, colon, otherwise] = /^(:?)[-=](.*)$/s.exec(operation) ?? []
     if (otherwise !== undefined) return (colon ? values[0] : values.length > 0) ? values : [textOf(otherwise)]
@@ -141,7 +159,7 @@ export function commandsOf(starts, files) {
       const [first, second] = commands[at].words
       if (ENDS.has(first)) open.push(String(ENDS.get(first)))
       else if (first === open.at(-1)) open.pop()
-      if (open.length === 0 && second !== '()') return at
+      if (open.length === 0 && second !== '()' && first !== '!') return at
     }
     return commands.length
   }
@@ -153,68 +171,129 @@ export function commandsOf(starts, files) {
     if (document === undefined) return operator === '<' ? contentsOf(textOf(word)) : textOf(word)
     const text = /['"\\]/.test(word) ? document : document.replace(IN_QUOTES, inQuotes)
     budget -= text.length
-    if (!isUnsure) found.hereDocuments.push(text)
+    if (isSure()) found.hereDocuments.push(text)
     return text
+  }
+
+  /** Splits before each command that matches and is in no block. @param {Command[]} commands @param {RegExp} start */
+  function partsOf(commands, start) {
+    const starts = []
+    for (let at = 0; at < commands.length; at = endOf(commands, at) + 1)
+      if (at === 0 || start.test(`${commands[at].after ?? ';'} ${commands[at].words[0]}`)) starts.push(at)
+    return starts.map((at, index, all) => commands.slice(at, all[index + 1]))
+  }
+
+  /** @template T @param {Partial<typeof mode>} changes @param {() => T} read */
+  function within(changes, read) {
+    const outer = mode
+    mode = { ...mode, ...changes }
+    const result = read()
+    mode = outer
+    return result
   }
 
   /** Reads a block that these jumps leave. @template T @param {string[]} names @param {() => T} read */
   function leftBy(names, read) {
-    const own = names.filter((name) => !jumps.has(name))
+    const own = names.filter((name) => !maybe.has(name))
     const result = read()
-    if (own.some((name) => jumps.has(name) && !jumps.get(name))) holds = undefined
-    for (const name of own) jumps.delete(name)
+    if (names.includes(jump)) jump = ''
+    for (const name of own.filter((one) => maybe.has(one))) {
+      forget(Number(maybe.get(name)))
+      maybe.delete(name)
+      holds = undefined
+    }
     return result
   }
 
-  /** Reads commands whose variables and jumps don't affect the rest. @param {() => string} read */
-  function apart(read, args = positional) {
-    const outer = { variables, positional }
-    ;[variables, positional] = [new Map(variables), args]
+  /** Reads commands whose variables and jumps don't affect the rest. @template T @param {() => T} read */
+  function apart(read) {
+    const outer = variables
+    variables = new Map(variables)
     budget -= variables.size
-    const output = leftBy([...JUMPS, 'error'], read)
-    ;({ variables, positional } = outer)
+    const output = leftBy(JUMPS, read)
+    variables = outer
     return output
   }
 
-  /** Returns what the commands print, if they are one pipeline. @param {Command[]} commands */
-  function walk(commands, isIf = false) {
-    const outer = { isUnsure, isAssumed, isUnlikely, passing: passing.length }
-    let output = UNKNOWN
-    /** Whether this branch of an `if` runs, and whether an earlier one has. @type {Answer[]} */
-    let [branch, taken] = [true, false]
-    if (++depth > DEPTH_MAX) budget = 0
-    for (let at = 0, end; at < commands.length && budget > 0 && ![...jumps.values()].includes(true); at = end + 1) {
-      const {
-        words: [first],
-        after,
-      } = commands[at]
-      end = endOf(commands, first === '!' ? at + 1 : at)
-      while (commands[end + 1]?.after === '|') end = endOf(commands, end + 1)
-      if (first === 'then') [branch, taken] = [and(not(taken), holds), or(taken, holds)]
-      else if (first === 'elif' || first === 'else') branch = not(taken)
-      // After a syntax error, nothing is certain.
-      else if (end === commands.length || /^['"]$/.test(first)) jumps.set('error', undefined)
-      if (first === 'elif' || first === 'else') forget(outer.passing)
-      if (/^(then|elif|else|do|['"])$/.test(first)) continue
+  /** Reads a script in a shell of its own. @param {Command[]} body @param {string[]} args @param {string} flags */
+  const spawn = (body, args, flags) =>
+    apart(() => {
+      variables.set('@', args).set('-e', / -[a-z]*e/.test(flags) ? ['-'] : [])
+      return within({ isAsked: false }, () => walk(body))
+    })
 
-      const [before, assigned] = [holds, passing.length]
-      const runs = and(branch, after === '&&' ? holds : after !== '||' || not(holds))
-      if (!isIf && after !== '&&' && after !== '||') isAssumed = outer.isAssumed
-      isUnsure = outer.isUnsure || !runs || jumps.size > 0
-      isUnlikely = outer.isUnlikely || runs === false || jumps.has('error')
-      const pipeline = commands.slice(first === '!' ? at + 1 : at, end + 1)
-      if (runs !== false) output = leftBy(commands[end + 1]?.after === '&' ? JUMPS : [], () => piped(pipeline))
-      else if (isAssumed) apart(() => piped(pipeline))
-      if (after === '&&' || after === '||') forget(assigned)
-      if (first === '!') holds = not(holds)
-      const isStep = commands[end + 1]?.after === '&&' && !(isIf && taken === false)
-      if (isStep && !pipeline.some(({ words }) => QUESTION.test(words[0]) || functions.has(words[0]))) holds ??= true
-      if (!runs) holds = runs === false ? before : (after === '||' ? or : and)(undefined, holds)
+  /** Lists commands only for a warning. @param {() => unknown} read */
+  function aside(read) {
+    const outer = { jump, holds }
+    jump = ''
+    within({ isUnlikely: true }, () => apart(read))
+    ;({ jump, holds } = outer)
+  }
+
+  /** @param {Answer} runs @param {boolean} isByStep the answer holds unless a step fails @param {() => unknown} read */
+  function when(runs, isByStep, read) {
+    if (budget <= 0) return undefined
+    if (runs === false || jump) return isByStep && aside(read)
+    const from = assigned.length
+    within(runs ? {} : { isUnsure: true }, read)
+    return runs || forget(from)
+  }
+
+  /** Returns what the commands print, if they are one pipeline. @param {Command[]} commands */
+  function walk(commands) {
+    let output = UNKNOWN
+    if (++depth > DEPTH_MAX) budget = 0
+    holds = true
+    const statements = partsOf(commands, /^[\n;&] /)
+    for (const [at, statement] of statements.entries()) {
+      if (mode.isUnlikely) forget(assigned.length)
+      const ended = statements[at + 1]?.[0].after === '&' ? JUMPS : []
+      when(true, jump === FAIL, () => (output = leftBy(ended, () => chain(statement))))
     }
     depth--
-    forget(outer.passing)
-    ;({ isUnsure, isUnlikely } = outer)
     return commands.slice(1).every(({ after }) => after === '|') ? output : UNKNOWN
+  }
+
+  /** @param {Command[]} commands pipelines that `&&` and `||` join @returns {string} */
+  function chain(commands) {
+    const [parts, before] = [partsOf(commands, /^(&&|\|\|)/), steps]
+    /** @param {Command[]} part */
+    function run(part) {
+      const isNegated = part[0].words[0] === '!'
+      const isAsked = mode.isAsked || isNegated || part !== parts.at(-1)
+      const output = within({ isAsked }, () => piped(part.slice(Number(isNegated))))
+      if (DECLARES.test(part[0].words[0]) || part[0].words[1] === '()') holds = true
+      if (isNegated) holds = not(holds)
+      variables.set('?', [holds ? '0' : UNKNOWN])
+      const [[last], [flag = '+'] = []] = [part[part.length - 1].words, variables.get('-e')]
+      const isCheck =
+        TEST.test(last) || /grep$/.test(last) || functions.get(last)?.some((one) => /^return,[^0]/.test(`${one.words}`))
+      const mayFail = holds === false ? !/^(fi|done|\})$/.test(last) : isCheck
+      if (flag !== '+' && mayFail && !isAsked) when(not(holds), false, () => (jump = FAIL))
+      return output
+    }
+    const output = run(parts[0])
+    for (let at = 1; at < parts.length;) {
+      const [isOr, group] = [parts[at][0].after === '||', [parts[at++]]]
+      const runs = isOr ? not(holds) : holds
+      // These see each other's variables.
+      while (!isOr && !runs && parts[at]?.[0].after === '&&') group.push(parts[at++])
+      when(runs, steps > before, () => group.every((part) => (run(part), holds !== false && !jump)))
+      if (runs === undefined && holds !== isOr) holds = undefined
+    }
+    return output
+  }
+
+  /** An `if`, or one pass of a `while` or an `until`. @param {string} keyword @param {Command[]} body */
+  function branch(keyword, body) {
+    const [[condition = [], then = [], ...others], before] = [partsOf(body, /^\W+ (then|do|elif|else)$/), steps]
+    within({ isAsked: true }, () => walk(condition))
+    const [runs, isByStep, [next, ...rest]] = [keyword === 'until' ? not(holds) : holds, steps > before, others.flat()]
+    when(runs, isByStep, () => walk(then.slice(1)))
+    when(not(runs), isByStep, () =>
+      walk(next?.words[0] === 'elif' ? [{ words: ['if'] }, ...rest, { words: ['fi'] }] : rest),
+    )
+    if (runs === undefined) holds = undefined
   }
 
   /** @param {Command[]} commands of a pipeline @returns {string} */
@@ -225,12 +304,17 @@ export function commandsOf(starts, files) {
       const [{ words }, body, input] = [commands[at], commands.slice(at + 1, end), inputOf(commands[end], output)]
       budget -= COMMAND_COST + words.join().length
       output = UNKNOWN
-      if (words[0] === 'case') isUnsure = isUnlikely = true
-      if (words[1] === '()') functions.set(words[0], commands.slice(at + 1, end + 1))
+      if (end === commands.length || /^['"]$/.test(words[0])) {
+        // A syntax error.
+        aside(() => walk(body))
+        jump = FAIL
+      } else if (words[1] === '()') functions.set(words[0], commands.slice(at + 1, end + 1))
       else if (!ENDS.has(words[0])) output = simple(words, input)
-      else if (ENDS.get(words[0]) === 'done') leftBy(['break'], () => loop(words, body, input))
+      else if (ENDS.get(words[0]) === 'done') leftBy(at > 0 ? JUMPS : ['break'], () => loop(words, body, input))
       else if (words[0] === '(') apart(() => walk(body))
-      else walk(body, words[0] === 'if')
+      else if (words[0] === 'if') branch('if', body)
+      else if (words[0] === 'case') within({ isUnlikely: true }, () => walk([...body, commands[end]]))
+      else walk(body)
       const copies = /^(cp|mv|tee)$/.test(words[0]) || (words[0] === 'sed' && words.includes('-i'))
       const target = copies ? words.at(-1) : commands[end]?.output?.word
       if (target && !target.startsWith('/dev/')) noteEdit(target, commands, input)
@@ -249,47 +333,51 @@ export function commandsOf(starts, files) {
 
   /** @param {string[]} words of its first command @param {Command[]} body @param {string} input */
   function loop([keyword, ...head], body, input) {
-    /** False when the budget is spent. */
-    const pass = () => (leftBy(['continue'], () => walk(body)), (budget -= COMMAND_COST + body.length) > 0)
-    if (head[0]?.startsWith('((')) {
-      simple(head, UNKNOWN)
-      pass()
-    } else if (keyword === 'for') {
-      for (const item of head[1] === 'in' ? expandAll(head.slice(2)) : positional) {
-        if (jumps.get('break')) break
-        assign(head[0], [/[*{]/.test(item) && head.includes(item) ? UNKNOWN : item])
-        if (!pass()) break
+    const isRead = keyword === 'while' && body[0]?.words.includes('read')
+    if (keyword === 'for' || isRead) {
+      const isCounted = /^\(\(| in (\$\(|`)seq | in \{\d/.test(head.join(' '))
+      const list = head[1] === 'in' ? head.slice(2) : [isCounted ? UNKNOWN : '"$@"']
+      const commands = body.slice(body.findIndex(({ words }) => words[0] === 'do') + 1)
+      for (const text of isRead ? linesOf(input) : expandAll(list)) {
+        if (jump || (budget -= COMMAND_COST + body.length) <= 0) break
+        const item = /[*{]/.test(text) && head.includes(text) ? UNKNOWN : text
+        if (isRead || list[0] === UNKNOWN) simple(isRead ? body[0].words : head, item)
+        else assign(head[0], [item])
+        // An unknown list may be empty.
+        when(isCounted || item !== UNKNOWN || undefined, false, () => leftBy(['continue'], () => walk(commands)))
       }
-    } else if (head.includes('read')) {
-      for (const line of linesOf(input)) {
-        simple(head, line)
-        if (!pass()) break
-      }
-    } else {
-      // The number of passes is not known. A second one shows which commands depend on a counter.
-      const before = assignments
-      const isNegated = head[0] === '!'
-      simple(head.slice(Number(isNegated)), UNKNOWN)
-      // A wait loop's body is not needed, unless more of its condition follows.
-      if (holds === (isNegated !== (keyword === 'until')) && body[0]?.after !== '&&' && !isAssumed) return
-      if (pass() && assignments > before) pass()
+      return
     }
+    // The number of passes is not known. The third one stands for all later ones.
+    const mayHaveFailed = maybe.has(FAIL)
+    for (let pass = 0, from = -1; pass < 3 && from < assigned.length && !jump; pass++) {
+      if (pass === 2) forget(from)
+      from = assigned.length
+      leftBy(['continue'], () => branch(keyword, body))
+    }
+    // A wait is a step, so it doesn't time out.
+    if (!body.some(({ words }) => words[0] === 'sleep') || jump) return
+    if (!mayHaveFailed) maybe.delete(FAIL)
+    holds = true
   }
 
   /** A command with the assignments before it. @param {string[]} words @param {string} input */
   function simple(words, input) {
     budget -= words.join().length
-    holds = undefined
+    holds = true
     if (words[0]?.startsWith('((') || words[0] === 'let') {
+      holds = undefined
       for (const [name] of words.join(' ').matchAll(/\b\w+(?=\s*(\+\+|--|[-+*/]?=(?!=)))|(?<=\+\+|--)\w+/g))
         assign(name, [UNKNOWN])
       return UNKNOWN
     }
-    if (/^(export|local|declare|readonly)$/.test(words[0])) {
+    if (DECLARES.test(words[0])) {
       // As in `export $(cat FILE)`.
       if (/^"?\$\(/.test(words[1])) noteEdit('./environment', [{ words: words[1].split(/[\s()]/) }], UNKNOWN)
       words = words.slice(words[1]?.startsWith('-') ? 2 : 1)
     }
+    // `$?` may be that of a step.
+    if (words.join().includes('$?')) steps++
     // As with `${NAME:-}`, a script that asks whether a variable is set expects it from the file.
     if (TEST.test(words[0]) && /^-[nz]$/.test(words[1]))
       words = words.map((word) => word.replace(/^"?\$\{?(\w+)\}?"?$/, '"$${$1:-}"'))
@@ -320,9 +408,11 @@ export function commandsOf(starts, files) {
     const names = rest.filter((word) => /^[A-Za-z_]\w*$/.test(word))
     const flags = rest.filter((word) => word.startsWith('-')).join('')
     const lines = /[^-rat]/.test(flags) ? [UNKNOWN] : linesOf(input)
-    if (name === 'shift') positional = isUnsure ? [UNKNOWN] : positional.slice(Number(rest[0] ?? 1))
+    const [args, errexit] = [parameter('@'), /(?:^| )([-+])([a-z]*e|o errexit)/.exec(rest.join(' '))]
+    if (name === 'shift') assign('@', String(args) === UNKNOWN ? args : args.slice(Number(rest[0] ?? 1)))
     else if (name === 'cd') assign('PWD', [pathOf(rest[0] ?? UNKNOWN)])
-    else if (name === 'set' && rest[0] === '--') positional = rest.slice(1)
+    else if (name === 'set' && rest[0] === '--') assign('@', rest.slice(1))
+    else if (name === 'set' && errexit) assign('-e', [errexit[1]])
     else if (name === 'unset') for (const one of names) assign(one, [])
     else if (name === 'getopts') for (const one of [...names, 'OPTARG']) assign(one, [UNKNOWN])
     else if (name === 'printf' && rest[0] === '-v') assign(rest[1], [UNKNOWN])
@@ -342,7 +432,7 @@ export function commandsOf(starts, files) {
     if (/(^|\/)xargs$/.test(words[0])) {
       for (const command of xargsCommands(words.slice(1), input))
         if ((budget -= COMMAND_COST + command.join().length) <= 0) break
-        else if (!/xargs$/.test(command[0])) visit(command, UNKNOWN)
+        else if (!/xargs$/.test(command[0])) when(input !== UNKNOWN || undefined, false, () => visit(command, UNKNOWN))
       return UNKNOWN
     }
     if (JUMPS.includes(words[0]) || (words[0] === 'exec' && /^[^\d{]/.test(words[1] ?? ''))) return leave(words, input)
@@ -355,13 +445,11 @@ export function commandsOf(starts, files) {
       const [script = '', ...args] = words.slice(flag + 1).filter((word, at) => at > 0 || word[0] !== '-')
       // Without quotes around a script, the shell runs only its first word.
       if (args.length > 0 && !script.includes('$')) found.inCases.push([script, ...args])
-      return apart(() => walk(parse(script)), args.slice(1))
+      return spawn(parse(script), args.slice(1), ` ${words.slice(0, flag + 1).join(' ')}`)
     }
-    found[isUnsure ? 'inCases' : 'commands'].push(words)
-    if (isUnsure && !isUnlikely) found.likely.push(words)
+    found[isSure() ? 'commands' : 'inCases'].push(words)
+    if (!mode.isUnlikely) found.likely.push(words)
     builtin(words, input)
-    isAssumed ||= isLookup(words, input)
-    holds = !isLookup(words, input) && succeeds(words)
     const isSourced = words[0] === '.' || words[0] === 'source'
     const at = shell === 0 || isSourced ? words.findIndex((word, index) => index > 0 && !/^-|^pipefail$/.test(word)) : 0
     const path = words[at] ?? ''
@@ -369,31 +457,47 @@ export function commandsOf(starts, files) {
     const isScript = text !== UNKNOWN && (at !== 0 || path.endsWith('.sh') || /^#!.*sh\b/.test(text))
     const body = functions.get(words[0]) ?? (isScript ? parse(text) : undefined)
     if (!body) {
-      if (asksBroker(words)) return LISTING
+      holds = statusOf(words)
+      if (!RUNS_NO_FILE.test(words[0]) && words.some((word) => TOOL.test(word))) return UNKNOWN
       if (!RUNS_NO_FILE.test(words[0])) for (const word of words) if (SCRIPT_NAME.test(word)) named.add(word)
       if (at > 0 || path.endsWith('.sh')) found.unread.push(pathOf(path))
       return outputOf(words, input, (one) => contentsOf(one))
     }
     followed.add(text)
-    if (isScript && !isSourced) return apart(() => walk(body), words.slice(at + 1))
+    if (isScript && !isSourced) {
+      const output = spawn(
+        body,
+        words.slice(at + 1),
+        at === 0 ? String(/^#!.*/.exec(text)) : words.slice(0, at).join(' '),
+      )
+      holds ??= statusOf([path])
+      return output
+    }
     const locals = body.flatMap((one) => (one.words[0] === 'local' ? one.words : [])).map((word) => word.split('=')[0])
-    const outer = { positional, values: locals.map((name) => variables.get(name)) }
+    const outer = new Map(['@', ...locals].map((name) => [name, variables.get(name)]))
     budget -= body.length + locals.length
-    positional = words.slice(at + 1)
+    variables.set('@', words.slice(at + 1))
     leftBy(['return'], () => walk(body))
-    for (const [index, name] of locals.entries()) variables.set(name, outer.values[index])
-    positional = outer.positional
+    for (const [name, values] of outer) variables.set(name, values)
     return UNKNOWN
+  }
+
+  /** @param {string[]} words of a program @returns {Answer} */
+  function statusOf(words) {
+    // Another file may be a marker that an earlier run in Docker has left.
+    if (TEST.test(words[0])) return tested(words, (path) => /\.(json|sh)$/.test(path) && files.has(pathOf(path)))
+    if (/^(true|false|:)$/.test(words[0])) return words[0] !== 'false'
+    if (!STEP.test(words.join(' ')) || LOOKUP.test(`${words.join(' ')} `)) return undefined
+    steps++
+    return true
   }
 
   /** @param {string[]} words of a jump, or of `exec` @param {string} input */
   function leave([name, ...rest], input) {
+    const [status] = [...rest, ...parameter('?')]
     if (name === 'exec') visit(rest.slice(rest.lastIndexOf('exec') + 1), input)
-    else if (/^\d+$/.test(rest[0])) holds = rest[0] === '0'
-    const givesUp = name === 'exit' && rest.length > 0 && !holds
-    // Scripts give up when a broker doesn't come up, which is not the case here.
-    if (!givesUp || !(isUnsure || isAssumed))
-      jumps.set(givesUp ? 'error' : name === 'exec' ? 'exit' : name, (!isUnsure && !givesUp) || undefined)
+    else if (name === 'exit' || name === 'return') holds = status === UNKNOWN ? undefined : status === '0'
+    jump = name === 'exit' && holds === false ? FAIL : name.replace('exec', 'exit')
     return UNKNOWN
   }
 
@@ -426,11 +530,10 @@ export function commandsOf(starts, files) {
     if (words.length > 0) apart(() => visit(words, UNKNOWN))
   }
   // Any program may run a script that it is given, as `tini` does.
-  isUnsure = isUnlikely = true
   for (const word of named) {
     if ((budget -= files.targets.length * WORD_COST) <= 0) break
     for (const text of files.find(word).map((path) => contentsOf(path, '')))
-      if (!followed.has(text)) apart(() => walk(parse(text)), [UNKNOWN])
+      if (!followed.has(text)) aside(() => spawn(parse(text), [UNKNOWN], ''))
   }
   // A retry changes nothing more.
   const applied = new Set(found.commands.map(String))

@@ -1,6 +1,6 @@
 // The topics that a compose file creates: by a variable of the broker's image, or by the commands of any service.
 import { UNKNOWN, flagValues } from '../compose/shell.js'
-import { changeOf } from './setup-commands.js'
+import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
 
 /** @typedef {import('../../../index.js').TopicSpec} TopicSpec */
 /**
@@ -38,31 +38,28 @@ export function topicsOfVariables(env) {
  * @param {Topic[]} known @param {import('../compose/service.js').Service[]} services @returns {Topic[]}
  */
 export function withCommands(known, services) {
-  const [created, likely] = [false, true].map((isUndecided) =>
-    services.flatMap((service) =>
-      (isUndecided ? service.likely : service.commands).flatMap((words) =>
-        createdBy(words).map((spec) => ({ ...spec, service: service.name, commands: [words], isUndecided })),
-      ),
-    ),
+  const steps = stepsOf(services)
+  /** @type {Topic[]} */ const created = steps.flatMap(({ sender, words, isUndecided }) =>
+    createdBy(words).map((spec) => ({ ...spec, service: sender.name, commands: [words], isUndecided })),
   )
-  // A spare topic does less harm than a missing one, but tabmq doesn't choose between two forms of one.
-  /** @type {Map<string, Set<string>>} */ const forms = new Map()
-  for (const { topic, numPartitions, replicationFactor, configEntries } of [...known, ...created, ...likely])
-    forms.set(
-      topic,
-      (forms.get(topic) ?? new Set()).add(JSON.stringify([numPartitions, replicationFactor, configEntries])),
-    )
-  const disputed = new Set(likely.flatMap(({ topic, commands }) => (forms.get(topic)?.size === 1 ? [] : commands)))
-  /** @type {Topic[]} */ const topics = [
-    ...known,
-    ...created,
-    ...likely.filter(({ commands }) => !disputed.has(commands[0])),
-  ]
+  const altered = steps.map((step) => ({ name: UNKNOWN, configs: [], ...step, ...alteredBy(step.words) }))
+  const disputed = disputedIn([
+    ...[...known, ...created].map(
+      ({ topic, numPartitions, replicationFactor, configEntries, commands, isUndecided }) => ({
+        words: isUndecided ? commands?.[0] : undefined,
+        key: topic,
+        form: JSON.stringify([numPartitions, replicationFactor, configEntries]),
+      }),
+    ),
+    ...altered.flatMap(({ words, name, configs, isUndecided }) =>
+      isUndecided ? configs.map((config) => ({ words, key: `${name} ${config.name}`, form: config.value })) : [],
+    ),
+  ])
+  const topics = [...known, ...created.filter(({ commands = [] }) => !disputed.has(commands[0]))]
   const firstByName = new Map([...topics].reverse().map((spec) => [spec.topic, spec]))
-  for (const words of services.flatMap(({ commands }) => commands)) {
-    const { name = UNKNOWN, configs = [] } = alteredBy(words) ?? {}
+  for (const { words, name = UNKNOWN, configs } of altered) {
     const topic = name.includes(UNKNOWN) ? undefined : firstByName.get(name)
-    if (!topic) continue
+    if (!topic || disputed.has(words)) continue
     for (const config of configs) (topic.configEntries ??= []).push(config)
     ;(topic.commands ??= []).push(words)
   }

@@ -73,12 +73,24 @@ export function declaredBy(words, defaultUser) {
   }
 }
 
+/** What an undecided command may declare of these definitions: nothing that gives access. @param {string} text */
+export function withoutAccess(text) {
+  try {
+    const all = JSON.parse(text)
+    const kinds = ['vhosts', 'queues', 'exchanges', 'bindings', 'policies', 'parameters']
+    return Object.fromEntries(kinds.flatMap((kind) => (all[kind] ? [[kind, all[kind]]] : [])))
+  } catch {
+    return {}
+  }
+}
+
 /** @param {string[]} words @returns {Lists | undefined} */
 function ofCtl(words) {
   const [action, name, ...rest] = ctlArguments(words)
   const [vhost = '/'] = flagValues(words, '-p', '--vhost')
   if (action === 'set_permissions' && rest.length >= 3)
     return { permissions: [{ user: name, vhost, configure: rest[0], write: rest[1], read: rest[2] }] }
+  if (action === 'add_vhost' && name) return { vhosts: [{ name }] }
   if (action === 'set_parameter')
     return { parameters: [{ vhost, component: name, name: rest[0], value: JSON.parse(rest[1]) }] }
   if (action !== 'set_policy') return undefined

@@ -56,6 +56,25 @@ export function changeOf(words) {
   return [tool, before, rest[verb], tool === 'rabbitmqadmin' && !before && after].filter(Boolean).join(' ')
 }
 
+/**
+ * The undecided commands that give something another form than a second command does. tabmq doesn't choose between them.
+ * @param {{ words?: string[], key: string, form: unknown }[]} changes words: of the command, if it is undecided
+ */
+export function disputedIn(changes) {
+  /** @type {Map<string, Set<unknown>>} */ const forms = new Map()
+  for (const { key, form } of changes) forms.set(key, (forms.get(key) ?? new Set()).add(form))
+  return new Set(changes.flatMap(({ key, words }) => (words && forms.get(key)?.size !== 1 ? [words] : [])))
+}
+
+/** The commands that run, or may. @param {Service[]} services */
+export const stepsOf = (services) =>
+  services.flatMap((sender) => {
+    const [sure, unsure] = [new Set(sender.commands), new Set(sender.inCases)]
+    return sender.likely
+      .filter((words) => sure.has(words) || unsure.has(words))
+      .map((words) => ({ sender, words, isUndecided: !sure.has(words) }))
+  })
+
 export class SetupCommands {
   /** @type {Map<string[], Applied>} */ #applied = new Map()
 
@@ -64,15 +83,22 @@ export class SetupCommands {
     this.#applied.set(words, applied)
   }
 
-  /** A warning for the commands that nothing has read. @param {Service} service */
-  warningFor(service) {
-    const [unknown, undecided] = [service.commands, service.inCases].map((commands) =>
-      [...new Set(commands.flatMap((words) => (!this.#applied.has(words) && changeOf(words)) || []))].join(', '),
-    )
-    const names = [unknown, undecided && `${undecided} (tabmq can't tell whether the script gets there)`].filter(
-      Boolean,
-    )
-    return names.length > 0 ? `ignored these commands of ${service.name}: ${names.join('; ')}` : undefined
+  /** Names the commands that nothing has read, and the undecided ones. @param {Service} service */
+  warningFor({ name, commands, inCases }) {
+    /** @param {string[][]} some @param {Applied} [how] */
+    const namesOf = (some, how) =>
+      [...new Set(some.flatMap((words) => (this.#applied.get(words) === how && changeOf(words)) || []))].join(', ')
+    const why = "tabmq can't tell whether the script gets there"
+    const ignored = [namesOf(commands), namesOf(inCases).replace(/.$/, `$& (${why})`)].filter(Boolean).join('; ')
+    // New topics have a warning with their names.
+    const others = inCases.filter((words) => !changeOf(words)?.endsWith('create'))
+    const applied = [namesOf(others, 'all'), namesOf(others, 'some')].filter(Boolean).join(', ')
+    return [
+      ignored && `ignored these commands of ${name}: ${ignored}`,
+      applied && `applied these commands of ${name}, although ${why}: ${applied}`,
+    ]
+      .filter(Boolean)
+      .join('; ')
   }
 
   /** For the line about a skipped service. Undefined if it changes nothing. @param {Service} service */
