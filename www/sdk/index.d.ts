@@ -673,6 +673,8 @@ export interface RestoreSummary {
   renumbered: string[]
   /** Only if the saved cluster had lost records to damage: their old offsets. `to` is exclusive, or null if unknown. */
   missing?: { topic: string; partition: number; from: number; to: number | null }[]
+  /** Only if saving compacted topics outlasted their `delete.retention.ms`. They may have deleted keys or aborted records. */
+  outlasted?: string[]
 }
 
 export interface SaslOptions {

@@ -65,6 +65,31 @@ testMore('a download that fails midway breaks off, and its part is refused', asy
   await until('the cause is printed', () => /the snapshot has failed/.test(printed.err))
 })
 
+test('a backup that outlasts delete.retention.ms says so when it is taken and when it is restored', async (t) => {
+  const { kafka, url, post, printed } = await start(t, '--config', 'log.cleaner.backoff.ms=20')
+  const configs = {
+    'cleanup.policy': 'compact',
+    'delete.retention.ms': 0,
+    'segment.ms': 1,
+    'max.compaction.lag.ms': 1,
+  }
+  const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value: String(value) }))
+  const [topic, producer] = ['table', kafka.producer()]
+  await kafka.admin().createTopics({ topics: [{ topic, numPartitions: 1, configEntries }] })
+  // These take several reads, and the cleaner leaves a gap behind them.
+  for (const key of 'abcdef') await producer.send({ topic, messages: [{ key, value: ' '.repeat(9e5) }] })
+  let file
+  await until('a backup has outlasted it', async () => {
+    for (const key of 'xxx') await producer.send({ topic, messages: [{ key, value: null }] })
+    const response = await fetch(`${url}/snapshot`)
+    file = await response.arrayBuffer()
+    return response.headers.get('tabmq-outlasted-topics') === '1'
+  })
+  await post('/reset')
+  assert.deepEqual((await post('/restore', file)).outlasted, [topic])
+  await until('both have warned', () => printed.err.match(/may have deleted keys .*: table\./g)?.length === 2)
+})
+
 test('wrong and oversized files are refused unread, and an old snapshot names its topics without retention', async (t) => {
   const [huge, other, old] = ['huge', 'other', 'old'].map((name) => join(scratch(t), name))
   fs.writeFileSync(huge, '')

@@ -31,7 +31,7 @@ export async function exportTopic(cluster, topic, given) {
   checkName(topic)
   /** @type {Record<string, Uint8Array>} */ const files = {}
   let bytes = 0
-  const holes = await readTopic(cluster, topic, options, (partition, partitions) => {
+  const { holes, isOutlasted } = await readTopic(cluster, topic, options, (partition, partitions) => {
     /** @type {Record<string, Uint8Array[]>} */ let parts = {}
     return {
       append(pieces) {
@@ -47,11 +47,21 @@ export async function exportTopic(cluster, topic, given) {
     }
   })
   warnOfHoles('the export', merged(holes))
+  warnOfOutlasted('the export', isOutlasted ? [topic] : [])
   return files
 }
 
+/** @param {string} what has these topics @param {string[]} topics */
+export function warnOfOutlasted(what, topics) {
+  if (topics.length > 0)
+    console.warn(
+      `tabmq: ${what} may have deleted keys or aborted records, because reading these topics took longer than their delete.retention.ms: ${topics.join(', ')}. Raise that config, and take another.`,
+    )
+}
+
 /**
- * Reads one partition after the other, and resolves with the holes in them.
+ * Reads one partition after the other, and resolves with the holes in them and with
+ * whether it has outlasted delete.retention.ms.
  * @param {Cluster} cluster @param {string} topic
  * @param {{ timeout?: number, signal?: AbortSignal, fileBytesMax?: number }} options
  * @param {(partition: number, partitions: number) => Sink} sinkOf
@@ -73,11 +83,7 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
       source.free()
     }
     // Tombstones and markers that the cleaner has removed leave no trace, so no reader can rule this out.
-    if (isTable && followedMs > Number(configs['delete.retention.ms'] ?? Infinity))
-      console.warn(
-        `tabmq: reading topic '${topic}' took longer than its delete.retention.ms, so the copy may have deleted keys or aborted records. Raise that config.`,
-      )
-    return holes
+    return { holes, isOutlasted: isTable && followedMs > Number(configs['delete.retention.ms'] ?? Infinity) }
   })
 }
 

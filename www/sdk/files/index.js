@@ -1,5 +1,5 @@
 // Topics as Kafka's own files, and snapshots of a whole cluster.
-export { KEPT_FOREVER, UnpackedSnapshot, WRITE } from './command-keys.js'
+export { KEPT_FOREVER, OUTLASTED, UnpackedSnapshot, WRITE } from './command-keys.js'
 export { exportTopic } from './export.js'
 export { folderOf, manifestIn, parseManifest, written } from './manifest.js'
 export { restore } from './restore.js'

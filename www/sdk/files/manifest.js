@@ -18,7 +18,8 @@
 //
 // Version 7 also has "missing": [{ "topic": "orders", "partition": 0, "from": 5, "to": 7 }], the offsets that the cluster had
 // lost to damage. Each topic also has "inherited" (inherited-configs.js) and "discarded": the paths of files that were already
-// written when the log start offset overtook the export. A restore ignores those files.
+// written when the log start offset overtook the export. A restore ignores those files. It may have "outlasted":
+// the compacted topics whose export took longer than their delete.retention.ms.
 //
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
@@ -43,7 +44,7 @@ const FIELDS = [
  * @typedef {{ group: string, type: 'consumer' | 'share', configs: Record<string, string>, offsets: Record<string,
  *   Record<string, number>>, metadata: Record<string, Record<string, string>> }} GroupEntry
  * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[],
- *   positions: import('./positions.js').Position[], missing?: import('./holes.js').Hole[] }} Manifest
+ *   positions: import('./positions.js').Position[], missing?: import('./holes.js').Hole[], outlasted?: string[] }} Manifest
  * @typedef {import('./topic-files.js').Files} Files
  */
 
@@ -136,7 +137,7 @@ export function parseManifest(bytes) {
   const known = FIELDS[Math.min(found.version, 3) - 1]
   const since = (/** @type {number} */ version, /** @type {string[]} */ ...names) =>
     found.version >= version ? names : []
-  const newer = [...since(4, 'positions'), ...since(7, 'missing')]
+  const newer = [...since(4, 'positions'), ...since(7, 'missing'), ...(found.outlasted ? since(7, 'outlasted') : [])]
   const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups', ...newer])
   /** The number of partitions of each topic. @type {Map<string, number>} */
   const counts = new Map()
@@ -195,7 +196,10 @@ export function parseManifest(bytes) {
       whole(value, `missing[${index}].${name}`)
     return one
   })
+  const outlasted = list(fields.outlasted ?? [], 'outlasted')
+  if (!outlasted.every((topic) => counts.has(topic))) throw failure('outlasted', 'wrong')
   return {
+    ...(outlasted.length > 0 && { outlasted }),
     name: text(fields.name, 'name'),
     brokers: whole(fields.brokers, 'brokers'),
     topics,

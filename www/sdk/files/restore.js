@@ -14,6 +14,7 @@ import { sleep } from '../platform/index.js'
 import { unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { FILES, KEPT_FOREVER } from './command-keys.js'
+import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
 import { configsToRestore } from './inherited-configs.js'
 import { compare, folderOf, read } from './manifest.js'
@@ -102,9 +103,10 @@ export function restore(cluster, file, given, holdQueues, startTopics, unfinishe
         await commit()
         const kept = topics.filter(({ configs }) => !configs['retention.ms']).map(({ topic }) => topic)
         if (kept.length > 0) given[KEPT_FOREVER]?.(kept)
-        const { missing = [] } = manifest
+        const { missing = [], outlasted } = manifest
         warnOfHoles('the snapshot', missing)
-        return missing.length > 0 ? { ...summary, missing } : summary
+        warnOfOutlasted('the snapshot', outlasted ?? [])
+        return { ...summary, ...(missing.length > 0 && { missing }), ...(outlasted && { outlasted }) }
       } catch (error) {
         await restoring.undo(error)
         throw error

@@ -14,8 +14,8 @@ import {
 import { sleep } from '../platform/index.js'
 import { ZipWriter, checkCount, checkSize } from '../zip/index.js'
 import { ownConfigs, topicIdOf } from '../kafka/index.js'
-import { WRITE } from './command-keys.js'
-import { readTopic } from './export.js'
+import { OUTLASTED, WRITE } from './command-keys.js'
+import { readTopic, warnOfOutlasted } from './export.js'
 import { merged, warnOfHoles } from './holes.js'
 import { configsToSave } from './inherited-configs.js'
 import { written } from './manifest.js'
@@ -120,12 +120,21 @@ export function takeSnapshot(cluster, given, holdQueues) {
     const topics = results.map(({ entry }) => entry)
     // The cluster also remembers holes that its logs were trimmed beyond.
     const missing = merged([...results.flatMap(({ holes }) => holes), ...cluster.losses()])
-    const contents = { topics, groups, positions: positions.within(saved), missing }
+    const outlasted = results.flatMap(({ entry, isOutlasted }) => (isOutlasted ? entry.topic : []))
+    const contents = {
+      topics,
+      groups,
+      positions: positions.within(saved),
+      missing,
+      ...(outlasted.length > 0 && { outlasted }),
+    }
     const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, ...contents })
     for (const [path, bytes] of Object.entries(manifest)) await add(path, bytes.slice())
     await zip.end()
     checkLimits()
     warnOfHoles(NAME, missing)
+    warnOfOutlasted(NAME, outlasted)
+    given[OUTLASTED]?.(outlasted)
     return joined(parts)
   })
 }
@@ -144,7 +153,7 @@ function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
     /** @type {Required<import('./manifest.js').TopicEntry>} */
     const entry = { topic, replicationFactor, ...(await configsToSave(admin, topic)), partitions: [], discarded: [] }
     const sinkOf = () => new SavedPartition(entry, output)
-    const holes = await readTopic(cluster, topic, { signal: output.signal, fileBytesMax }, sinkOf).catch((error) => {
+    const found = await readTopic(cluster, topic, { signal: output.signal, fileBytesMax }, sinkOf).catch((error) => {
       if (error?.type === 'CORRUPT_MESSAGE')
         error.message += '. Start the brokers that are down, which may have these records'
       throw error
@@ -153,7 +162,7 @@ function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
       throw new KafkaJSError(
         coded('deletedMeanwhile', "Topic '{topic}' was deleted during the snapshot: take another one", { topic }),
       )
-    return { entry, holes }
+    return { entry, ...found }
   })
 }
 

@@ -15,12 +15,13 @@ export class Download {
     this.#response = response
   }
 
-  /** @param {(write: (bytes: Uint8Array) => Promise<void>) => Promise<unknown>} take */
+  /** @param {(write: (bytes: Uint8Array) => Promise<void>) => Promise<Record<string, number>>} take gives headers */
   async send(take) {
     const response = this.#response.setHeader('content-type', 'application/zip')
     try {
-      await take((bytes) => this.#write(bytes))
-      if (!response.headersSent) response.setHeader('content-length', Number(this.#held?.size))
+      const headers = await take((bytes) => this.#write(bytes))
+      if (response.headersSent) response.addTrailers(headers)
+      else response.writeHead(200, { ...headers, 'content-length': Number(this.#held?.size) })
       await this.#sendHeld()
       response.end()
     } catch (error) {

@@ -1,5 +1,5 @@
 // What the control port does with the cluster (docs/CLI.md).
-import { WRITE } from '../../../files/index.js'
+import { OUTLASTED, WRITE } from '../../../files/index.js'
 import { SnapshotFile } from '../../migrate/snapshot-file.js'
 import { received, restorerOf } from '../snapshots.js'
 import { Refusal } from './port.js'
@@ -46,10 +46,13 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
   }
 
   /** @param {(bytes: Uint8Array) => Promise<void>} write @param {AbortSignal} signal */
-  function snapshotNow(write, signal) {
+  async function snapshotNow(write, signal) {
     // It would wait for its timeout, and a reset behind it.
     if (!states().some(({ state }) => state === 'running')) throw new Refusal(409, 'No broker is running.')
-    return cluster.snapshot({ signal, ...{ [WRITE]: write } })
+    /** @type {Record<string, number>} */ const headers = {}
+    const note = (/** @type {string[]} */ { length }) => length && (headers['tabmq-outlasted-topics'] = length)
+    await cluster.snapshot({ signal, ...{ [WRITE]: write, [OUTLASTED]: note } })
+    return headers
   }
 
   /** @param {import('./port.js').Call} call */
