@@ -31,7 +31,7 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string[][]} commands what it runs in place of the image's command, and in its hooks
  * @property {string[][]} startCommands those without the hooks
  * @property {string[][]} inCases the commands that may or may not run
- * @property {string[][]} likely those of them that only an undecided condition guards
+ * @property {string[][]} likely `commands`, and between them those of `inCases` that only an undecided condition guards
  * @property {string[]} hereDocuments
  * @property {string[]} unread the scripts that it runs, and that the files don't have
  * @property {string[]} edited the settings of a broker that its commands change, which tabmq doesn't follow

@@ -4,11 +4,11 @@ import { DEFINITIONS_BYTES_MAX } from '../compose/service.js'
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { pairIn } from './certificates.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
-import { ALL, accountsOf, declaredBy } from './rabbitmq-commands.js'
+import { ALL, accountsOf, declaredBy, withoutAccess } from './rabbitmq-commands.js'
 import { isHarmless, rabbitmqGaps, rabbitmqSettings, takeLimits } from './rabbitmq-conf.js'
 import { isUsualGuest, jsonOf, localDefinitions, replacesGuest, usersIn } from './rabbitmq-definitions.js'
 import { loginDoubts } from './rabbitmq-users.js'
-import { changeOf } from './setup-commands.js'
+import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./queue-service.js').PortName} PortName */
@@ -92,16 +92,18 @@ export function rabbitmqService(service, context) {
     permissions: added.map(() => ({ user, vhost, ...ALL })),
   }
   for (const words of service.commands) if (importedBy(words).length > 0) context.setup.mark(words)
-  const { ofCommands, unread } = definitionsOfCommands(service, accounts, stored?.name, context)
+  const { ofCommands, unread, withheld } = definitionsOfCommands(service, accounts, stored?.name, context)
   const defined = usersIn([...mounted, ...ofCommands])
   const users = [
     ...new Map([accounts.defaultUser ?? [], defined].flat().map((one) => [one.name, Object(one)])).values(),
   ]
   const guest = users.find(isUsualGuest)
   const revoking = unread.find(
-    (words) => REVOKES.test(changeOf(words) ?? '') && users.some((one) => names(words, one.name)),
+    (words) => REVOKES.test(changeOf(words) ?? '') && users.some((one) => names(words, one.name) && !keeps(words, one)),
   )
   if (revoking) doubts.push(`tabmq can't apply its command ${changeOf(revoking)}`)
+  if (guest && usersIn(withheld).some((one) => one.name === 'guest' && !isUsualGuest(one)))
+    doubts.push("tabmq can't tell whether its script gives guest another password")
 
   const isLocal = users.some((one) => settings.get(`loopback_users.${one.name}`) === 'true')
   const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, isLocal)
@@ -140,6 +142,10 @@ export function rabbitmqService(service, context) {
     warnings,
   }
 }
+
+/** As in `add_user … || change_password …`. @param {string[]} words @param {{ name: unknown, password?: unknown }} user */
+const keeps = (words, { name, password }) =>
+  ['change_password', name, password].every((one, at) => one === words.at(at - 3))
 
 /** True if a command may be about this user. @param {string[]} words @param {unknown} user */
 const names = (words, user) =>
@@ -217,17 +223,30 @@ function definitionsOfCommands(service, accounts, defaultUser, { senders, setup,
     setup.mark(words, 'none')
     warn(`ignored the command ${changeOf(words)} of ${sender.name}: ${why}`)
   }
-  const all = senders.flatMap((sender) => sender.commands.map((words) => ({ sender, words })))
-  const declared = all.flatMap(({ sender, words }) => {
-    if (used.has(words)) setup.mark(words)
-    if (used.has(words) || (sender === service && importedBy(words).length > 0)) return []
+  /** @type {{ text: string }[]} */ const withheld = []
+  const all = stepsOf(senders)
+  const disputed = disputedIn(
+    all.flatMap(({ words, isUndecided }) =>
+      Object.entries(declaredBy(words) ?? {}).map(([kind, [item]]) => {
+        const { vhost, name = item } = Object(item)
+        return { words: isUndecided ? words : undefined, key: String(jsonOf([kind, vhost, name])), form: jsonOf(item) }
+      }),
+    ),
+  )
+  const declared = all.flatMap(({ sender, words, isUndecided }) => {
     const [path] = importedBy(words)
-    const text = path
+    if (used.has(words)) setup.mark(words)
+    if (used.has(words) || disputed.has(words) || (sender === service && path && !isUndecided)) return []
+    const whole = path
       ? sender.files.read(path, DEFINITIONS_BYTES_MAX)
       : asFile('', declaredBy(words, defaultUser) ?? {})[0]?.text
+    const text = isUndecided && whole ? asFile('', withoutAccess(whole))[0]?.text : whole
+    if (isUndecided && whole) withheld.push({ text: whole })
     if (text === undefined) unread.push(words)
     if (text === undefined) return []
-    setup.mark(words)
+    const isPart = isUndecided && /"(users|\w*permissions)"\s*:\s*\[\s*\{/.test(String(whole))
+    if (isPart) warn(`ignored the users and permissions of ${changeOf(words)} in ${sender.name}, which may not run`)
+    setup.mark(words, isPart ? 'some' : 'all')
     return { path: sender.name, text, ignore: (/** @type {string} */ why) => ignore(sender, words, why) }
   })
   const ignoreAccounts = (/** @type {string} */ why) => {
@@ -237,5 +256,5 @@ function definitionsOfCommands(service, accounts, defaultUser, { senders, setup,
     ...asFile(service.name, accounts.lists).map((file) => ({ ...file, ignore: ignoreAccounts })),
     ...declared,
   ]
-  return { ofCommands, unread }
+  return { ofCommands, unread, withheld }
 }
