@@ -167,6 +167,22 @@ test('undecided commands make topics, configs and queues with a warning, but giv
   assert.deepEqual([topics, lists, why], ['a', [], IN_PART])
 })
 
+test('a user is added behind a check for that user, and behind no other', (t) => {
+  const add = 'rabbitmqctl add_user $U p'
+  for (const [script, users] of [
+    [`rabbitmqctl list_users | grep -q "^$U" || ${add}`, 'u'],
+    [`if ! rabbitmqctl authenticate_user u p; then ${add}; fi`, 'u'],
+    [`if rabbitmqctl list_users -q | cut -f1 | grep -qx u; then exit 0; fi; ${add}`, 'u'],
+    [`rabbitmqctl list_users | grep other || ${add}`, ''],
+    [`rabbitmqctl list_users | grep -v u || ${add}`, ''],
+    [`rabbitmqctl list_users | grep u && ${add}`, ''],
+    [`if is-prod; then rabbitmqctl list_users | grep u || ${add}; fi`, ''],
+  ]) {
+    const added = withScript(t, `U=u; ${script}`).lists.flatMap((list) => list.users ?? [])
+    assert.equal(added.map(({ name }) => name).join(), users, script)
+  }
+})
+
 test('a password that a script may change closes the ports, unless it stays the same', (t) => {
   const doubtsOf = (script) => withScript(t, script).queueServices[0].doubts.length
   const ensure = (user) => `rabbitmqctl add_user ${user} p || rabbitmqctl change_password ${user} p`

@@ -40,6 +40,7 @@ const STEP =
   /^(timeout \S+ )?(\S*\/)?(echo|printf|sleep|set|unset|cd|cp|ln|tee|mv|rm|mkdir|touch|chmod|chown|sed|apk|apt-get|nc|cub|rpk|docker\/\w+|(wait|kafka-|rabbitmq)[\w.-]*)( |$)/
 const LOOKUP =
   / (--)?describe | show (?!overview)| authenticate_user | list_\w*permissions|(?= list).{0,99} (-p|--vhost)|^\S*-consumer/
+const USER_LOOKUP = /rabbitmqctl.{0,99} (?:authenticate_user|list_users.{0,99} grep(?: -[qwxiEF]+)*) (\S+)/
 const TOOL = /(^|\/)(kafka-[a-z-]+(\.sh)?|rpk|cub|rabbitmq(ctl|admin|-diagnostics))$/
 const SCRIPT_NAME = /(^|\/)\w[\w-]*$|\.(sh|bash|env)$/
 const RUNS_NO_FILE = /^(echo|printf|cat|grep|sed|test|\[\[?|ls|chmod|chown)$/
@@ -47,14 +48,18 @@ const RUNS_NO_FILE = /^(echo|printf|cat|grep|sed|test|\[\[?|ls|chmod|chown)$/
 /** @param {Answer} answer */
 const not = (answer) => (answer === undefined ? answer : !answer)
 
+/** @param {string[]} words */
+const addedUser = (words) => /\badd_user (?!guest )(\S+)/.exec(words.join(' '))?.[1] ?? ''
+
 /** @returns {Script} */
 export const emptyScript = () => ({ commands: [], inCases: [], likely: [], hereDocuments: [], edits: [], unread: [] })
 
 /**
  * @param {{ words: string[], env: Map<string, string>, folder?: string }[]} starts the container's command, or its hooks
- * @param {import('./mounts.js').ContainerFiles} files @returns {Script}
+ * @param {import('./mounts.js').ContainerFiles} files
+ * @param {Set<string>} [missing] the RabbitMQ users that the scripts have yet to add @returns {Script}
  */
-export function commandsOf(starts, files) {
+export function commandsOf(starts, files, missing) {
   const found = emptyScript()
   /** @type {Map<string, string[] | undefined>} */ let variables = new Map()
   /** @type {Map<string, Command[]>} */ const functions = new Map()
@@ -263,6 +268,7 @@ export function commandsOf(starts, files) {
       const isAsked = mode.isAsked || isNegated || part !== parts.at(-1)
       const output = within({ isAsked }, () => piped(part.slice(Number(isNegated))))
       if (DECLARES.test(part[0].words[0]) || part[0].words[1] === '()') holds = true
+      if (missing && holds === undefined && seeksMissingUser(part)) [holds, steps] = [false, steps + 1]
       if (isNegated) holds = not(holds)
       variables.set('?', [holds ? '0' : UNKNOWN])
       const [[last], [flag = '+'] = []] = [part[part.length - 1].words, variables.get('-e')]
@@ -282,6 +288,12 @@ export function commandsOf(starts, files) {
       if (runs === undefined && holds !== isOr) holds = undefined
     }
     return output
+  }
+
+  /** As in `list_users | grep app || add_user app`. @param {Command[]} pipeline */
+  function seeksMissingUser(pipeline) {
+    const [, name] = USER_LOOKUP.exec(pipeline.flatMap(({ words }) => words).join(' ')) ?? []
+    return name && missing?.has(textOf(name).replace(/^\^|\\[bs]|\[\[:space:\]\]|\$$/g, ''))
   }
 
   /** An `if`, or one pass of a `while` or an `until`. @param {string} keyword @param {Command[]} body */
@@ -449,6 +461,7 @@ export function commandsOf(starts, files) {
     }
     found[isSure() ? 'commands' : 'inCases'].push(words)
     if (!mode.isUnlikely) found.likely.push(words)
+    if (!mode.isUnlikely) missing?.delete(addedUser(words))
     builtin(words, input)
     const isSourced = words[0] === '.' || words[0] === 'source'
     const at = shell === 0 || isSourced ? words.findIndex((word, index) => index > 0 && !/^-|^pipefail$/.test(word)) : 0
@@ -535,6 +548,8 @@ export function commandsOf(starts, files) {
     for (const text of files.find(word).map((path) => contentsOf(path, '')))
       if (!followed.has(text)) aside(() => spawn(parse(text), [UNKNOWN], ''))
   }
+  const added = found.inCases.map(addedUser).filter(Boolean)
+  if (!missing && added.length > 0) return commandsOf(starts, files, new Set(added))
   // A retry changes nothing more.
   const applied = new Set(found.commands.map(String))
   return { ...found, inCases: found.inCases.filter((words) => !applied.has(String(words))), isCut: budget <= 0 }
