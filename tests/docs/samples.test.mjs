@@ -20,12 +20,14 @@ async function run(t, code, prepare) {
   const stomp = { 'tabmq/stomp': '/sdk/amqp.js', '@stomp/stompjs': '/stompjs/index.js' }
   const imports = JSON.stringify({ imports: { ...names, ...stomp, 'tabmq/inline': '/sdk/inline.js' } })
   const body = `<!doctype html><script type="importmap">${imports}</script><script type="module">${code}\ndocument.title = 'done'</script>`
-  await browser.context.route('**/sample.html', (route) => route.fulfill({ contentType: 'text/html', body }))
+  const page = await browser.context.newPage()
+  // A route for the whole context would keep the next test from reusing the browser.
+  await page.route('**/sample.html', (route) => route.fulfill({ contentType: 'text/html', body }))
   /** @type {string[]} */
   const printed = []
   browser.context.on('console', (message) => printed.push(message.text()))
   await prepare?.(browser)
-  const page = await browser.open(`${site.url}/sample.html`)
+  await page.goto(`${site.url}/sample.html`)
   const end = () => `the code ends; it printed ${JSON.stringify(printed)}, and failed with ${browser.errors}`
   await until(end, async () => (await page.title()) === 'done' || browser.errors.length > 0)
   return { page, printed }

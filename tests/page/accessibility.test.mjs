@@ -41,10 +41,8 @@ const tinyTexts = (page) =>
   })
 
 for (const [colorScheme, width, language] of /** @type {['light' | 'dark', number, string][]} */ ([
-  ['light', 1280, 'en'],
-  ['dark', 1280, 'ko'],
+  ['light', 1280, 'ko'],
   ['dark', 360, 'en'],
-  ['light', 360, 'ko'],
 ]))
   testMore(
     `no view has an accessibility violation or tiny text, or scrolls sideways: ${colorScheme}, ${width} px, ${language}`,

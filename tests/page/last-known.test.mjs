@@ -202,7 +202,9 @@ testMore(
     for (const lang of /** @type {const} */ (['en', 'ko'])) {
       await page.selectOption('select[name=lang]', lang)
       // Play has its own sentence for it, and the Lab and the lessons have brokers of their own.
-      for (const name of 'produce topics records groups transactions charts network code traffic'.split(' ')) {
+      const names = 'produce topics records groups transactions charts network code traffic'.split(' ')
+      // All views have the same banner, so one is enough for its translation.
+      for (const name of lang === 'en' ? names : ['topics']) {
         const view = `#/${name}`
         await show(page, view)
         await says(page, '[data-condition]', sentence(lang, 'condition.majority', { up: 1, count: 3, majority: 2 }))
@@ -297,8 +299,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/?demo=off&lang=en&name=five`)
-    await ready(page)
+    const page = await browser.open(`${site.url}/pages/blank.html`)
     await page.evaluate(() =>
       localStorage.setItem('tabmq.clusters', JSON.stringify({ of5: { brokers: 5, profile: 'lab' } })),
     )
@@ -385,70 +386,61 @@ testMore(
   },
 )
 
-testMore(
-  'a member whose coordinator is down says so, and does not claim that it was removed; committed offsets are marked',
-  { timeout: 180_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site)
-    await atWork(page)
-    await kill(page, [1, 2, 3])
-    await show(page, '#/topics/orders')
-    await says(page, '[data-reader=billing]', /committed [\d,]+ .*last known, \d+ (sec|min) ago/)
-    await show(page, '#/groups/billing')
-    await says(page, '[data-consumer=billing-1]', sentence('en', 'groups.aloneHint', { ms: '10,000' }), {
-      timeoutMs: 60_000,
-    })
-    await says(page, '[data-consumer=billing-1] .state', sentence('en', 'work.alone'))
-    await picture(page, 'member-alone.png')
-  },
-)
-
-testMore(
-  'a generator that is stopped while nobody acks says what it waits for, and what was never answered',
-  { timeout: 120_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site)
-    await atWork(page)
-    await kill(page, [1, 2, 3])
-    await show(page, '#/produce')
-    await says(page, '[data-generator] [data-waiting]', /No ack for/)
-    await page.click('[data-generator] [data-do=stop]')
-    await says(page, '[data-generator].stopping [data-waiting]', /No ack for .*The leader, broker \d, is down/)
-    await page.waitForSelector('[data-generator].stopped')
-    const figure = async (name) =>
-      Number((await page.textContent(`[data-generator] [data-figure=${name}]`)).replace(/,/g, ''))
-    const unanswered = (await figure('sent')) - (await figure('acked')) - (await figure('failed'))
-    assert.ok(unanswered > 0)
-    await says(page, '[data-unanswered]', new RegExp(`^${unanswered} records were not answered before the end`))
-  },
-)
-
-testMore('every place on a page tells the same lag of a group, at every moment', { timeout: 180_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site)
+testMore('a generator and a group lose all brokers', { timeout: 480_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t))
   await atWork(page)
-  await show(page, '#/groups/billing')
-  await page.waitForSelector('tabmq-lag .figures')
-  const told = await page.evaluate(async () => {
-    const number = (text) => Number(/[\d,]+/.exec(text ?? '')?.[0].replace(/,/g, '') ?? NaN)
-    const moments = new Set()
-    const until = performance.now() + 5000
-    while (performance.now() < until) {
-      await new Promise(requestAnimationFrame)
-      const head = number(/([\d,]+) records? behind/.exec(document.querySelector('[data-group]').textContent)?.[1])
-      const partitions = [...document.querySelectorAll('[data-lag]')].map((one) => number(one.textContent))
-      const chart = number(document.querySelector('tabmq-lag .figures dd b').textContent)
-      moments.add(`${head} ${partitions.reduce((sum, one) => sum + one, 0)} ${chart}`)
-    }
-    return [...moments]
+
+  await t.test('every place on a page tells the same lag of a group, at every moment', async () => {
+    await show(page, '#/groups/billing')
+    await page.waitForSelector('tabmq-lag .figures')
+    const told = await page.evaluate(async () => {
+      const number = (text) => Number(/[\d,]+/.exec(text ?? '')?.[0].replace(/,/g, '') ?? NaN)
+      const moments = new Set()
+      const until = performance.now() + 5000
+      while (performance.now() < until) {
+        await new Promise(requestAnimationFrame)
+        const head = number(/([\d,]+) records? behind/.exec(document.querySelector('[data-group]').textContent)?.[1])
+        const partitions = [...document.querySelectorAll('[data-lag]')].map((one) => number(one.textContent))
+        const chart = number(document.querySelector('tabmq-lag .figures dd b').textContent)
+        moments.add(`${head} ${partitions.reduce((sum, one) => sum + one, 0)} ${chart}`)
+      }
+      return [...moments]
+    })
+    assert.ok(told.length > 0)
+    for (const moment of told) assert.equal(new Set(moment.split(' ')).size, 1, `told at one moment: ${moment}`)
   })
-  assert.ok(told.length > 0)
-  for (const moment of told) assert.equal(new Set(moment.split(' ')).size, 1, `told at one moment: ${moment}`)
+
+  await kill(page, [1, 2, 3])
+
+  await t.test(
+    'a generator that is stopped while nobody acks says what it waits for, and what was never answered',
+    async () => {
+      await show(page, '#/produce')
+      await says(page, '[data-generator] [data-waiting]', /No ack for/)
+      await page.click('[data-generator] [data-do=stop]')
+      await says(page, '[data-generator].stopping [data-waiting]', /No ack for .*The leader, broker \d, is down/)
+      await page.waitForSelector('[data-generator].stopped')
+      const figure = async (name) =>
+        Number((await page.textContent(`[data-generator] [data-figure=${name}]`)).replace(/,/g, ''))
+      const unanswered = (await figure('sent')) - (await figure('acked')) - (await figure('failed'))
+      assert.ok(unanswered > 0)
+      await says(page, '[data-unanswered]', new RegExp(`^${unanswered} records were not answered before the end`))
+    },
+  )
+
+  await t.test(
+    'a member whose coordinator is down says so, and does not claim that it was removed; committed offsets are marked',
+    async () => {
+      await show(page, '#/topics/orders')
+      await says(page, '[data-reader=billing]', /committed [\d,]+ .*last known, \d+ (sec|min) ago/)
+      await show(page, '#/groups/billing')
+      await says(page, '[data-consumer=billing-1]', sentence('en', 'groups.aloneHint', { ms: '10,000' }), {
+        timeoutMs: 60_000,
+      })
+      await says(page, '[data-consumer=billing-1] .state', sentence('en', 'work.alone'))
+      await picture(page, 'member-alone.png')
+    },
+  )
 })
 
 testMore(
@@ -457,7 +449,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site)
+    const page = await browser.open(`${site.url}/pages/blank.html`)
     const [before, during, after] = await page.evaluate(async () => {
       const { Store } = await import(/** @type {any} */ ('/js/state/store.js'))
       let tell = (_) => {}
@@ -522,62 +514,56 @@ testMore('the store asks for a frame only when a watcher of a changed slice is d
   assert.deepEqual(counts, [0, 1, 2])
 })
 
-testMore(
-  'the timeline is one stop for the Tab key, with arrow keys within it, and its links are large enough to be hit',
-  { timeout: 60_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site)
-    await page.waitForSelector('.timeline li:nth-child(5)')
-    assert.equal(await page.locator('.timeline :is(a, summary):not([tabindex="-1"])').count(), 0)
-    await page.focus('.timeline')
-    await page.keyboard.press('ArrowDown')
-    await page.keyboard.press('ArrowDown')
-    assert.equal(
-      await page.evaluate(() =>
-        [...document.querySelectorAll('.timeline :is(a, summary)')].indexOf(document.activeElement),
-      ),
-      1,
-    )
-    assert.deepEqual(await violations(page, { 'target-size': { enabled: true } }), [])
-  },
-)
+testMore('a cluster with all brokers up', { timeout: 240_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t))
 
-testMore('a broker leaves the cluster only after a question', { timeout: 60_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site)
-  await page.click('[data-broker="3"] [data-do=more]')
-  await page.click('dialog [data-do=decommission]')
-  await says(page, 'dialog', /Decommission broker 3\?/)
-  await page.click('dialog .row.end button:not(.danger)')
-  await page.waitForSelector('dialog', { state: 'detached' })
-  assert.equal(await page.getAttribute('[data-broker="3"]', 'class').then((look) => /running/.test(look)), true)
-})
-
-testMore('after a reload each partition is led by its preferred replica again', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site)
-  await page.evaluate(() =>
-    /** @type {any} */ (globalThis).tabmq.admin.createTopics({
-      topics: [{ topic: 'orders', numPartitions: 3, replicationFactor: 3 }],
-    }),
+  await t.test(
+    'the timeline is one stop for the Tab key, with arrow keys within it, and its links are large enough to be hit',
+    async () => {
+      await page.waitForSelector('.timeline li:nth-child(5)')
+      assert.equal(await page.locator('.timeline :is(a, summary):not([tabindex="-1"])').count(), 0)
+      await page.focus('.timeline')
+      await page.keyboard.press('ArrowDown')
+      await page.keyboard.press('ArrowDown')
+      assert.equal(
+        await page.evaluate(() =>
+          [...document.querySelectorAll('.timeline :is(a, summary)')].indexOf(document.activeElement),
+        ),
+        1,
+      )
+      assert.deepEqual(await violations(page, { 'target-size': { enabled: true } }), [])
+    },
   )
-  await page.reload()
-  await ready(page)
-  await until(
-    'the leaders are spread over the brokers',
-    () =>
-      page.evaluate(() => {
-        const partitions = /** @type {any} */ (globalThis).tabmq.store.sources.partitions('orders')
-        return (
-          partitions.length === 3 &&
-          partitions.every(({ leader, replicas }) => leader === replicas[0]) &&
-          new Set(partitions.map(({ leader }) => leader)).size === 3
-        )
+
+  await t.test('a broker leaves the cluster only after a question', async () => {
+    await page.click('[data-broker="3"] [data-do=more]')
+    await page.click('dialog [data-do=decommission]')
+    await says(page, 'dialog', /Decommission broker 3\?/)
+    await page.click('dialog .row.end button:not(.danger)')
+    await page.waitForSelector('dialog', { state: 'detached' })
+    assert.equal(await page.getAttribute('[data-broker="3"]', 'class').then((look) => /running/.test(look)), true)
+  })
+
+  await t.test('after a reload each partition is led by its preferred replica again', async () => {
+    await page.evaluate(() =>
+      /** @type {any} */ (globalThis).tabmq.admin.createTopics({
+        topics: [{ topic: 'orders', numPartitions: 3, replicationFactor: 3 }],
       }),
-    { timeoutMs: 60_000 },
-  )
+    )
+    await page.reload()
+    await ready(page)
+    await until(
+      'the leaders are spread over the brokers',
+      () =>
+        page.evaluate(() => {
+          const partitions = /** @type {any} */ (globalThis).tabmq.store.sources.partitions('orders')
+          return (
+            partitions.length === 3 &&
+            partitions.every(({ leader, replicas }) => leader === replicas[0]) &&
+            new Set(partitions.map(({ leader }) => leader)).size === 3
+          )
+        }),
+      { timeoutMs: 60_000 },
+    )
+  })
 })

@@ -5,6 +5,7 @@ import { unzipSync, zipSync } from 'fflate'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, goTo, openPage, picture, ready, says } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
+import { withOneBroker } from './one-broker.mjs'
 
 /** @param {import('playwright-core').Page} page */
 const consumed = async (page) => {
@@ -153,13 +154,10 @@ testMore(
   },
 )
 
-testMore(
-  'files are read with a key column of choice, and a broken one is named with its line',
-  { timeout: 120_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'produce' })
+testMore('a file becomes a topic, and the topic a file', { timeout: 300_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'produce' })
+
+  await t.test('files are read with a key column of choice, and a broken one is named with its line', async () => {
     const choose = (name, text) =>
       page.setInputFiles('input[type=file]', { name, mimeType: 'text/plain', buffer: Buffer.from(text) })
     for (const [name, text, words] of /** @type {[string, string, RegExp][]} */ ([
@@ -179,76 +177,69 @@ testMore(
     await startMembers(page, 'people', 1)
     await until('two records are read', async () => (await consumed(page)) === 2)
     await says(page, '[data-consumer=readers-1] .records', /Köln {"name":"bob","town":"Köln"}/)
-  },
-)
+  })
 
-testMore(
-  'a topic is saved as a .zip and comes back when that is dropped on the page; a broken one is refused',
-  { timeout: 180_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'produce' })
-    await page.setInputFiles('input[type=file]', {
-      name: 'people.csv',
-      mimeType: 'text/plain',
-      buffer: Buffer.from('name,town\nann,Bonn\nbob,Köln\n'),
-    })
-    await page.click('[data-form=file] button.primary')
-    await done(page)
-    await goTo(page, 'topics')
-    const saving = page.waitForEvent('download')
-    await page.click('a.topic-link')
-    await page.click('[data-do=export]')
-    const download = await saving
-    assert.equal(download.suggestedFilename(), 'people.zip')
-    const zip = await readFile(await download.path())
-    await until('the page says what it saved', async () =>
-      /Exported people: people\.zip, [\d.]+ kB\./.test(await page.textContent('[data-note=table]')),
-    )
-    await goTo(page, 'produce')
-
-    /** @param {string} name @param {Buffer} bytes */
-    const drop = async (name, bytes) => {
-      const data = await page.evaluateHandle(
-        ([name, bytes]) => {
-          const transfer = new DataTransfer()
-          transfer.items.add(new File([Uint8Array.from(atob(bytes), (c) => c.charCodeAt(0))], name))
-          return transfer
-        },
-        [name, bytes.toString('base64')],
+  await t.test(
+    'a topic is saved as a .zip and comes back when that is dropped on the page; a broken one is refused',
+    async () => {
+      await goTo(page, 'topics')
+      const saving = page.waitForEvent('download')
+      await page.click('a.topic-link')
+      await page.click('[data-do=export]')
+      const download = await saving
+      assert.equal(download.suggestedFilename(), 'people.zip')
+      const zip = await readFile(await download.path())
+      await until('the page says what it saved', async () =>
+        /Exported people: people\.zip, [\d.]+ kB\./.test(await page.textContent('[data-note=table]')),
       )
-      await page.dispatchEvent('.drop', 'drop', { dataTransfer: data })
-    }
-    const note = () => page.textContent('[data-note=file]')
-    await drop('people.zip', zip.subarray(0, zip.length - 30))
-    await until('a cut .zip is refused', async () =>
-      new RegExp(`people\\.zip, byte ${zip.length - 30}: not a \\.zip, or cut short`).test(await note()),
-    )
-    // Flips one bit of a record's value in the .zip.
-    const broken = Buffer.from(zip)
-    broken[zip.indexOf('Bonn')] ^= 1
-    await drop('people.zip', broken)
-    await until('a changed .zip is refused', async () => /people\.zip.*checksum/.test(await note()))
-    // Packed again, it has the right checksums of a .zip, and only that of the batch is wrong.
-    await drop('people.zip', Buffer.from(zipSync(unzipSync(broken))))
-    await page.fill('[data-form=import] [name=topic]', 'broken')
-    await page.click('[data-form=import] button.primary')
-    await says(page, '[data-note=file]', /Not imported\. people-\d\/0{20}\.log, byte 0: the stored checksum is/)
+      await goTo(page, 'produce')
 
-    await drop('people.zip', zip)
-    await until('the files are counted', async () => /people\.zip: 24 files of a topic\./.test(await note()))
-    await page.click('[data-form=import] button.primary')
-    await until('a name that is taken is refused', async () =>
-      /Not imported\..*TOPIC_ALREADY_EXISTS/.test(await note()),
-    )
-    await page.fill('[data-form=import] [name=topic]', 'again')
-    await page.click('[data-form=import] button.primary')
-    await says(page, '[data-note=file].good', /Imported again: 2 records in 6 partitions; their offsets are the same\./)
-    await goTo(page, 'topics')
-    await becomes(() => page.locator('a.topic-link').allTextContents(), ['again', 'people'])
-  },
-)
+      /** @param {string} name @param {Buffer} bytes */
+      const drop = async (name, bytes) => {
+        const data = await page.evaluateHandle(
+          ([name, bytes]) => {
+            const transfer = new DataTransfer()
+            transfer.items.add(new File([Uint8Array.from(atob(bytes), (c) => c.charCodeAt(0))], name))
+            return transfer
+          },
+          [name, bytes.toString('base64')],
+        )
+        await page.dispatchEvent('.drop', 'drop', { dataTransfer: data })
+      }
+      const note = () => page.textContent('[data-note=file]')
+      await drop('people.zip', zip.subarray(0, zip.length - 30))
+      await until('a cut .zip is refused', async () =>
+        new RegExp(`people\\.zip, byte ${zip.length - 30}: not a \\.zip, or cut short`).test(await note()),
+      )
+      // Flips one bit of a record's value in the .zip.
+      const broken = Buffer.from(zip)
+      broken[zip.indexOf('Bonn')] ^= 1
+      await drop('people.zip', broken)
+      await until('a changed .zip is refused', async () => /people\.zip.*checksum/.test(await note()))
+      // Packed again, it has the right checksums of a .zip, and only that of the batch is wrong.
+      await drop('people.zip', Buffer.from(zipSync(unzipSync(broken))))
+      await page.fill('[data-form=import] [name=topic]', 'broken')
+      await page.click('[data-form=import] button.primary')
+      await says(page, '[data-note=file]', /Not imported\. people-\d\/0{20}\.log, byte 0: the stored checksum is/)
+
+      await drop('people.zip', zip)
+      await until('the files are counted', async () => /people\.zip: 24 files of a topic\./.test(await note()))
+      await page.click('[data-form=import] button.primary')
+      await until('a name that is taken is refused', async () =>
+        /Not imported\..*TOPIC_ALREADY_EXISTS/.test(await note()),
+      )
+      await page.fill('[data-form=import] [name=topic]', 'again')
+      await page.click('[data-form=import] button.primary')
+      await says(
+        page,
+        '[data-note=file].good',
+        /Imported again: 2 records in 6 partitions; their offsets are the same\./,
+      )
+      await goTo(page, 'topics')
+      await becomes(() => page.locator('a.topic-link').allTextContents(), ['again', 'people'])
+    },
+  )
+})
 
 testMore(
   'the page shows what is stored of how much, says when storage refuses and when it takes more, and asks to keep it',
@@ -315,7 +306,7 @@ testMore(
 testMore('the page warns before the storage is full', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const page = await withOneBroker(browser).open(`${site.url}/pages/blank.html`)
   for (const [used, space, words] of /** @type {[number, string, RegExp][]} */ ([
     [79, 'enough', /allows\.$/],
     [80, 'low', /getting low/],

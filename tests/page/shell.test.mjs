@@ -9,6 +9,7 @@ import { withSources } from '../support/bundle.mjs'
 import { tabmq } from '../support/node.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, switchTo, violations } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
+import { withOneBroker } from './one-broker.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -138,44 +139,98 @@ testMore(
   },
 )
 
-testMore('a toast can be read and closed while a dialog is open, and outlasts the dialog', async (t) => {
-  const page = await openPage(await openChromium(t), await startSite(t), { view: 'share' })
-  await page.evaluate(async () => {
-    const { toast } = await import(/** @type {any} */ ('/js/kit/toasts.js'))
-    toast('first', 'bad')
-  })
-  await page.click('.toast:has-text("first") button')
-  await goTo(page, 'cluster')
-  await page.evaluate(async () => (await import(/** @type {any} */ ('/js/kit/toasts.js'))).toast('third', 'bad'))
-  await closeDialogs(page)
-  await page.click('.toast:has-text("third") button')
-  await says(page, 'tabmq-toasts', /^(?!.*(first|third))/)
-})
+testMore('the frame around the views', { timeout: 420_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'nonsense' })
 
-testMore('the header is slim, and has its entries, its switch and its settings in reach at every width', async (t) => {
-  const site = await startSite(t)
-  const page = await openPage(await openChromium(t), site, { view: 'play' })
-  for (const language of ['en', 'ko'])
-    for (const width of [360, 390, 779, 780, 1239, 1240, 1920]) {
-      await page.setViewportSize({ width, height: 720 })
-      if (await page.isVisible('.bar .more')) await page.click('.bar .more')
-      await page.selectOption('select[name=lang]', language)
-      await says(page, '[data-entry=play]', language === 'en' ? /Play/ : /해 보기/)
-      const boxes = await page.$$eval('.bar :is(a, button, select)', (all) =>
-        all.filter((one) => one.checkVisibility()).map((one) => one.getBoundingClientRect().toJSON()),
-      )
-      assert.ok(boxes.length >= 14 && boxes.every(({ left, right }) => left >= 0 && right <= width), `${width} px`)
-      assert.ok((await page.locator('.bar').boundingBox()).height <= (width < 780 ? 76 : 52))
-      await page.keyboard.press('Escape')
-      const parts = await page.$$eval('.bar > *', (all) =>
-        all.filter((one) => one.checkVisibility()).map((one) => one.getBoundingClientRect().toJSON()),
-      )
-      const overlap = (a, b) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom
-      assert.ok(!parts.some((a) => parts.some((b) => overlap(a, b))), `${width} px, ${language}`)
-    }
-  assert.equal(await page.evaluate(() => getComputedStyle(document.querySelector('footer')).wordBreak), 'keep-all')
-  await page.evaluate(() => document.documentElement.classList.add('presenting'))
-  assert.equal(await page.locator('.bar:visible, tabmq-shell > footer:visible').count(), 0)
+  await t.test('an address without a view says so, and is forgotten with the next one', async () => {
+    await says(page, '[data-note=unknown]', /There is no page “nonsense”/)
+    await page.waitForSelector('tabmq-play')
+    await goTo(page, 'topics')
+    await page.waitForSelector('[data-note=unknown]', { state: 'detached' })
+    await page.evaluate(() => {
+      location.hash = '#/topic/orders'
+    })
+    await says(page, '[data-note=unknown]', /There is no page “topic”/)
+    await page.evaluate(() => void (location.hash = `#/${'z'.repeat(3000)}`))
+    await says(page, '[data-note=unknown]', /There is no page “z{30}… /)
+    await page.evaluate(() => void (location.hash = `#/groups/${'z'.repeat(249)}`))
+    await says(page, '.empty', /There is no group z/)
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth))
+  })
+
+  await t.test(
+    'what was typed is kept beside what is wrong with it, and is still there after a look at another view',
+    async () => {
+      await goTo(page, 'topics')
+      await page.fill('[name=topic]', '')
+      await page.fill('[name=partitions]', '12')
+      await page.click('text=Create topic')
+      await says(page, '[data-field=topic] .error', /up to 249 letters/)
+      await becomes(() => page.evaluate(() => document.activeElement.getAttribute('name')), 'topic')
+      assert.equal(await page.getAttribute('[name=topic]', 'aria-invalid'), 'true')
+      await goTo(page, 'produce')
+      await goTo(page, 'topics')
+      assert.equal(await page.inputValue('[name=partitions]'), '12')
+    },
+  )
+
+  await t.test('an error that was read goes with its view', async () => {
+    await page.evaluate(async () => {
+      const { toast } = await import(/** @type {any} */ ('/js/kit/toasts.js'))
+      toast('The disk is on fire', 'bad')
+    })
+    await says(page, 'tabmq-toasts', /The disk is on fire/)
+    // Who leaves at once has not read it: it goes with the view after the next.
+    const views = ['topics', 'groups']
+    await until('it is gone', async () => {
+      views.reverse()
+      await goTo(page, views[0])
+      return !/fire/.test(await page.textContent('tabmq-toasts'))
+    })
+  })
+
+  await t.test('a toast can be read and closed while a dialog is open, and outlasts the dialog', async () => {
+    await goTo(page, 'share')
+    await page.evaluate(async () => {
+      const { toast } = await import(/** @type {any} */ ('/js/kit/toasts.js'))
+      toast('first', 'bad')
+    })
+    await page.click('.toast:has-text("first") button')
+    await goTo(page, 'cluster')
+    await page.evaluate(async () => (await import(/** @type {any} */ ('/js/kit/toasts.js'))).toast('third', 'bad'))
+    await closeDialogs(page)
+    await page.click('.toast:has-text("third") button')
+    await says(page, 'tabmq-toasts', /^(?!.*(first|third))/)
+  })
+
+  await t.test(
+    'the header is slim, and has its entries, its switch and its settings in reach at every width',
+    async () => {
+      await goTo(page, 'play')
+      for (const language of ['en', 'ko'])
+        for (const width of [360, 390, 779, 780, 1239, 1240, 1920]) {
+          await page.setViewportSize({ width, height: 720 })
+          if (await page.isVisible('.bar .more')) await page.click('.bar .more')
+          await page.selectOption('select[name=lang]', language)
+          await says(page, '[data-entry=play]', language === 'en' ? /Play/ : /해 보기/)
+          const boxes = await page.$$eval('.bar :is(a, button, select)', (all) =>
+            all.filter((one) => one.checkVisibility()).map((one) => one.getBoundingClientRect().toJSON()),
+          )
+          assert.ok(boxes.length >= 14 && boxes.every(({ left, right }) => left >= 0 && right <= width), `${width} px`)
+          assert.ok((await page.locator('.bar').boundingBox()).height <= (width < 780 ? 76 : 52))
+          await page.keyboard.press('Escape')
+          const parts = await page.$$eval('.bar > *', (all) =>
+            all.filter((one) => one.checkVisibility()).map((one) => one.getBoundingClientRect().toJSON()),
+          )
+          const overlap = (a, b) =>
+            a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom
+          assert.ok(!parts.some((a) => parts.some((b) => overlap(a, b))), `${width} px, ${language}`)
+        }
+      assert.equal(await page.evaluate(() => getComputedStyle(document.querySelector('footer')).wordBreak), 'keep-all')
+      await page.evaluate(() => document.documentElement.classList.add('presenting'))
+      assert.equal(await page.locator('.bar:visible, tabmq-shell > footer:visible').count(), 0)
+    },
+  )
 })
 
 testMore(
@@ -203,7 +258,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { query: 'demo=off&lang=ko', view: 'topics' })
+    const page = await openPage(withOneBroker(browser), site, { query: 'demo=off&lang=ko', view: 'topics' })
     assert.equal(await page.getAttribute('html', 'lang'), 'ko')
     await becomes(() => page.textContent('h1'), ko['topics.title'])
     await page.selectOption('select[name=lang]', 'en')
@@ -221,7 +276,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'topics' })
+    const page = await openPage(withOneBroker(browser), site, { view: 'topics' })
     await page.keyboard.press('Tab')
     assert.equal(await page.evaluate(() => document.activeElement.className), 'skip')
     await page.keyboard.press('Enter')
@@ -297,82 +352,47 @@ testMore(
   },
 )
 
-testMore(
-  'a pause stops what changes by itself, says what waits, and the end of it shows the cluster as it is',
-  { timeout: 60_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site)
-    await page.waitForSelector('[data-broker="2"].running')
-    await page.click('.pause')
-    await page.waitForSelector('.pause[aria-pressed=true]')
-    const before = await page.textContent('[data-broker="2"] .happened')
-    await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.cluster.kill(2))
-    await says(page, '.paused', /\d+ events? (is|are) waiting/)
-    assert.ok(await page.$('[data-broker="2"].running'), 'drawn as before the pause')
-    assert.doesNotMatch(await page.textContent('.timeline'), /was killed/)
-    assert.equal(await page.textContent('[data-broker="2"] .happened'), before)
-    await page.click('.pause')
-    await page.waitForSelector('[data-broker="2"].crashed')
-    await says(page, '.timeline', /was killed/)
-  },
-)
+testMore('a killed broker is drawn only when it can be seen', { timeout: 120_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t))
 
-testMore(
-  'what was typed is kept beside what is wrong with it, and is still there after a look at another view',
-  { timeout: 60_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'topics' })
-    await page.fill('[name=topic]', '')
-    await page.fill('[name=partitions]', '12')
-    await page.click('text=Create topic')
-    await says(page, '[data-field=topic] .error', /up to 249 letters/)
-    await becomes(() => page.evaluate(() => document.activeElement.getAttribute('name')), 'topic')
-    assert.equal(await page.getAttribute('[name=topic]', 'aria-invalid'), 'true')
-    await goTo(page, 'produce')
-    await goTo(page, 'topics')
-    assert.equal(await page.inputValue('[name=partitions]'), '12')
-  },
-)
+  await t.test(
+    'a pause stops what changes by itself, says what waits, and the end of it shows the cluster as it is',
+    async () => {
+      await page.waitForSelector('[data-broker="2"].running')
+      await page.click('.pause')
+      await page.waitForSelector('.pause[aria-pressed=true]')
+      const before = await page.textContent('[data-broker="2"] .happened')
+      await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.cluster.kill(2))
+      await says(page, '.paused', /\d+ events? (is|are) waiting/)
+      assert.ok(await page.$('[data-broker="2"].running'), 'drawn as before the pause')
+      assert.doesNotMatch(await page.textContent('.timeline'), /was killed/)
+      assert.equal(await page.textContent('[data-broker="2"] .happened'), before)
+      await page.click('.pause')
+      await page.waitForSelector('[data-broker="2"].crashed')
+      await says(page, '.timeline', /was killed/)
+    },
+  )
 
-testMore('an error that was read goes with its view', { timeout: 60_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site)
-  await page.evaluate(async () => {
-    const { toast } = await import(/** @type {any} */ ('/js/kit/toasts.js'))
-    toast('The disk is on fire', 'bad')
+  await t.test('a view that is not shown is not drawn', async () => {
+    await page.evaluate(() => {
+      const card = /** @type {any} */ (document.querySelector('tabmq-broker'))
+      const update = card.requestUpdate.bind(card)
+      Object.assign(globalThis, { drawn: 0 })
+      card.requestUpdate = (...args) => {
+        ;/** @type {any} */ (globalThis).drawn++
+        return update(...args)
+      }
+    })
+    await goTo(page, 'charts')
+    await page.evaluate(async () => {
+      Object.assign(globalThis, { drawn: 0 })
+      await /** @type {any} */ (globalThis).tabmq.cluster.kill(3)
+    })
+    await says(page, '.timeline', /Broker 3 ?was killed/)
+    assert.equal(await page.evaluate(() => /** @type {any} */ (globalThis).drawn), 0)
+    await goTo(page, 'network')
+    await page.waitForSelector('[data-broker="3"].crashed')
   })
-  await says(page, 'tabmq-toasts', /The disk is on fire/)
-  // Who leaves at once has not read it: it goes with the view after the next.
-  const views = ['topics', 'groups']
-  await until('it is gone', async () => {
-    views.reverse()
-    await goTo(page, views[0])
-    return !/fire/.test(await page.textContent('tabmq-toasts'))
-  })
-})
-
-testMore('an address without a view says so, and is forgotten with the next one', { timeout: 60_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'nonsense' })
-  await says(page, '[data-note=unknown]', /There is no page “nonsense”/)
-  await page.waitForSelector('tabmq-play')
-  await goTo(page, 'topics')
-  await page.waitForSelector('[data-note=unknown]', { state: 'detached' })
-  await page.evaluate(() => {
-    location.hash = '#/topic/orders'
-  })
-  await says(page, '[data-note=unknown]', /There is no page “topic”/)
-  await page.evaluate(() => void (location.hash = `#/${'z'.repeat(3000)}`))
-  await says(page, '[data-note=unknown]', /There is no page “z{30}… /)
-  await page.evaluate(() => void (location.hash = `#/groups/${'z'.repeat(249)}`))
-  await says(page, '.empty', /There is no group z/)
-  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth))
 })
 
 test('a view whose file does not arrive says so, and the others still open', async (t) => {
@@ -382,28 +402,4 @@ test('a view whose file does not arrive says so, and the others still open', asy
   await page.click('[data-entry=code]')
   await says(page, '.toast.bad', /could not be loaded/)
   await goTo(page, 'share')
-})
-
-testMore('a view that is not shown is not drawn', { timeout: 60_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site)
-  await page.evaluate(() => {
-    const card = /** @type {any} */ (document.querySelector('tabmq-broker'))
-    const update = card.requestUpdate.bind(card)
-    Object.assign(globalThis, { drawn: 0 })
-    card.requestUpdate = (...args) => {
-      ;/** @type {any} */ (globalThis).drawn++
-      return update(...args)
-    }
-  })
-  await goTo(page, 'charts')
-  await page.evaluate(async () => {
-    Object.assign(globalThis, { drawn: 0 })
-    await /** @type {any} */ (globalThis).tabmq.cluster.kill(2)
-  })
-  await says(page, '.timeline', /was killed/)
-  assert.equal(await page.evaluate(() => /** @type {any} */ (globalThis).drawn), 0)
-  await goTo(page, 'network')
-  await page.waitForSelector('[data-broker="2"].crashed')
 })

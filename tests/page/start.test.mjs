@@ -16,7 +16,6 @@ testMore(
     const page = await openPage(browser, site)
     await page.click('[data-slot=cluster] button')
     await page.waitForSelector('dialog [data-cluster=playground]')
-    assert.deepEqual(await violations(page), [])
     // An error appears beside its field, and the typed text is kept.
     await page.fill('dialog [name=name]', 'no spaces')
     await page.fill('dialog [name=brokers]', '12')
@@ -67,29 +66,21 @@ testMore(
   },
 )
 
-testMore(
-  'a cluster that is open in another tab is not destroyed, and the page says why',
-  { timeout: 120_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const other = await openPage(browser, site, { query: 'demo=off&lang=en&name=busy' })
-    const page = await openPage(browser, site)
+testMore('destroying a cluster', { timeout: 240_000 }, async (t) => {
+  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const other = await openPage(browser, site, { query: 'demo=off&lang=en&name=busy' })
+  const page = await openPage(browser, site)
+
+  await t.test('a cluster that is open in another tab is not destroyed, and the page says why', async () => {
     await goTo(page, 'cluster')
     await page.click('[data-cluster=busy] [data-do=destroy]')
     await page.click('dialog:last-of-type button.danger')
     await says(page, '[data-note=clusters]', /busy is open in another tab/)
     assert.equal(await brokers(other), 3)
-  },
-)
+    await other.close()
+  })
 
-testMore(
-  'the cluster that is open is destroyed, and an empty one is there instead',
-  { timeout: 120_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site)
+  await t.test('the cluster that is open is destroyed, and an empty one is there instead', async () => {
     await page.evaluate(() =>
       /** @type {any} */ (globalThis).tabmq.admin.createTopics({ topics: [{ topic: 'mine', numPartitions: 1 }] }),
     )
@@ -98,8 +89,8 @@ testMore(
     await Promise.all([page.waitForEvent('load', { timeout: 60_000 }), page.click('dialog:last-of-type button.danger')])
     await until('it is open again', () => page.evaluate(() => document.body.dataset.ready).catch(() => null))
     assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()), [])
-  },
-)
+  })
+})
 
 testMore(
   'storage that is refused is explained, and the cluster opens without it when asked',

@@ -23,132 +23,127 @@ async function openLab(t, lang, time, script) {
   return page
 }
 
-for (const lang of ['en', 'ko']) {
-  testMore(`a loss in the Lab, from the kill to its cause (${lang})`, async (t) => {
-    const page = await openLab(t, lang, 2700, { commands: COMMANDS })
-    const words = (...keys) => wording(lang, ...keys)
+testMore('a loss in the Lab, from the kill to its cause', async (t) => {
+  const lang = 'ko'
+  const page = await openLab(t, lang, 2700, { commands: COMMANDS })
+  const words = (...keys) => wording(lang, ...keys)
 
-    await t.test('the ledger says that nothing is lost only until something is', async () => {
-      assert.deepEqual(await page.evaluate(() => indexedDB.databases()), [], 'no live cluster was started')
-      await page.click('[data-panel=ledger]')
-      await says(page, '.ledger-verdict', words('lab.ledger.kept'))
-      await page.click('[data-broker="1"] [data-quick=crash]')
-      await page.waitForSelector('.pic-broker.crashed')
-      await page.click('[data-do=until]')
-      await page.selectOption('dialog [name=figure]', 'lost')
-      await page.fill('dialog [name=value]', '0')
-      await page.keyboard.press('Enter')
-      await page.click('[data-panel=ledger]')
-      await says(page, '.ledger-verdict.bad', /shop.*#6, #7/)
-      assert.deepEqual(await page.locator('.pic-lost bdi').allTextContents(), ['#6', '#7'])
-    })
-
-    await t.test('its mark on the scrubber goes back to the kill', async () => {
-      await page.click('.clock-scrubber .lost')
-      await says(
-        page,
-        '[data-list=causes]',
-        words('event.elected', 'event.fenced', 'lab.link.lastHeard', 'lab.do.crash'),
-      )
-      await page.click('[data-lane="2/orders-0"] .pic-head')
-      await page.click('[data-why=leader]')
-      await says(page, '.bench-details h2', words('event.elected'))
-      assert.deepEqual(await violations(page), [])
-    })
-
-    await t.test('Back undoes a jump, and a reload keeps the moment', async () => {
-      const [time, before] = [await now(page), await digest(page)]
-      await scrub(page, 1500)
-      assert.equal(await page.locator('.pic-broker.crashed').count(), 0)
-      await page.goBack()
-      await reaches(page, time)
-      await page.reload()
-      assert.deepEqual([await now(page), await digest(page)], [time, before])
-    })
-
-    await t.test('a record has its trace, and a frame its fields, bytes and wait', async () => {
-      await scrub(page, 2200)
-      await page.click('.leader [data-record="4"]')
-      await says(
-        page,
-        'dialog [data-history]',
-        words(
-          'lab.fact.sent',
-          'lab.fact.appended',
-          'lab.frame.confirms',
-          'lab.fact.committed',
-          'lab.fact.delivered',
-          'lab.fact.groupCommit',
-        ),
-      )
-      await page.keyboard.press('Escape')
-      await page.click('[data-panel=messages]')
-      await page.waitForSelector('.diagram-arrow.lost')
-      assert.deepEqual(await violations(page), [])
-      await picture(page, `lab-${lang}.png`)
-      await page.click('.diagram button:has(.response:has-text("Produce"):has-text("#5"))')
-      await says(page, '[data-list=wait]', words('lab.stored.append'))
-      await says(page, '.bench-details pre', /base_offset: 4/)
-      await says(page, '.bench-details details + details pre', /^0000 00 00 00/)
-      await says(page, '[data-list=effects]', words('lab.fact.acked'))
-    })
-
-    await t.test('keys step to the next decision and back, and play', async () => {
-      await page.selectOption('[name=step]', 'brokerFenced')
-      await page.focus('main')
-      await page.keyboard.press('.')
-      await says(page, 'tabmq-clock', words('event.fenced'))
-      const fenced = await now(page)
-      await page.keyboard.press(',')
-      await says(page, 'tabmq-clock', words('lab.notice.step'))
-      await page.keyboard.press(' ')
-      await until('the clock runs', async () => (await now(page)) > fenced)
-      await page.click('[data-layer=acks]')
-      await page.click('[data-do=settle]')
-      await says(page, '[data-node=shop]', /12.*12/)
-    })
-
-    await t.test('the exported run has the same digest without a browser', async () => {
-      await scrub(page, 8000)
-      assert.deepEqual(nativeDigests(await saved(page, '[data-do=export]')), [await digest(page)])
-    })
-
-    await t.test('without the held replication nothing is lost, and the runs differ by offset', async () => {
-      await page.click('[data-panel=script]')
-      await page.click('[data-command=holdReplication] [data-do=without]')
-      await says(page, '[data-compare=offsets] tbody tr', /5 ?shop #8.*shop #6/)
-      assert.deepEqual(
-        await page
-          .locator('tabmq-picture')
-          .evaluateAll((all) => all.map((one) => one.querySelectorAll('[data-node=shop] .bad').length)),
-        [1, 0],
-      )
-      assert.deepEqual(await violations(page), [])
-      await page.click('[data-do=close]')
-      await says(page, '.ledger-verdict.bad', /#6, #7/)
-    })
-
-    await t.test('a wrong command, link or file says what is wrong, and changes nothing', async () => {
-      const before = await digest(page)
-      await page.click('[data-do=command]')
-      await page.fill('dialog [name=client]', 'shop')
-      await page.keyboard.press('Enter')
-      await says(page, 'dialog [role=alert]', { en: /the name shop is taken/, ko: /shop은 이미 쓰고 있는 이름/ }[lang])
-      await page.keyboard.press('Escape')
-      await visit(page, '#/lab?script=abc')
-      await says(page, '.lab-error', words('lab.link.damaged'))
-      await visit(page, address(1, { commands: [{ do: 'crash', broker: 0 }] }))
-      await says(page, '.lab-error', /commands\[0\]\.broker: must be/)
-      await page.setInputFiles('[name=run]', {
-        name: 'run.json',
-        mimeType: 'text/plain',
-        buffer: Buffer.from('{"version": 5}'),
-      })
-      await says(page, '.lab-error', /a later tabmq/)
-      assert.equal(await digest(page), before)
-    })
+  await t.test('the ledger says that nothing is lost only until something is', async () => {
+    assert.deepEqual(await page.evaluate(() => indexedDB.databases()), [], 'no live cluster was started')
+    await page.click('[data-panel=ledger]')
+    await says(page, '.ledger-verdict', words('lab.ledger.kept'))
+    await page.click('[data-broker="1"] [data-quick=crash]')
+    await page.waitForSelector('.pic-broker.crashed')
+    await page.click('[data-do=until]')
+    await page.selectOption('dialog [name=figure]', 'lost')
+    await page.fill('dialog [name=value]', '0')
+    await page.keyboard.press('Enter')
+    await page.click('[data-panel=ledger]')
+    await says(page, '.ledger-verdict.bad', /shop.*#6, #7/)
+    assert.deepEqual(await page.locator('.pic-lost bdi').allTextContents(), ['#6', '#7'])
   })
-}
+
+  await t.test('its mark on the scrubber goes back to the kill', async () => {
+    await page.click('.clock-scrubber .lost')
+    await says(page, '[data-list=causes]', words('event.elected', 'event.fenced', 'lab.link.lastHeard', 'lab.do.crash'))
+    await page.click('[data-lane="2/orders-0"] .pic-head')
+    await page.click('[data-why=leader]')
+    await says(page, '.bench-details h2', words('event.elected'))
+    assert.deepEqual(await violations(page), [])
+  })
+
+  await t.test('Back undoes a jump, and a reload keeps the moment', async () => {
+    const [time, before] = [await now(page), await digest(page)]
+    await scrub(page, 1500)
+    assert.equal(await page.locator('.pic-broker.crashed').count(), 0)
+    await page.goBack()
+    await reaches(page, time)
+    await page.reload()
+    assert.deepEqual([await now(page), await digest(page)], [time, before])
+  })
+
+  await t.test('a record has its trace, and a frame its fields, bytes and wait', async () => {
+    await scrub(page, 2200)
+    await page.click('.leader [data-record="4"]')
+    await says(
+      page,
+      'dialog [data-history]',
+      words(
+        'lab.fact.sent',
+        'lab.fact.appended',
+        'lab.frame.confirms',
+        'lab.fact.committed',
+        'lab.fact.delivered',
+        'lab.fact.groupCommit',
+      ),
+    )
+    await page.keyboard.press('Escape')
+    await page.click('[data-panel=messages]')
+    await page.waitForSelector('.diagram-arrow.lost')
+    assert.deepEqual(await violations(page), [])
+    await picture(page, `lab-${lang}.png`)
+    await page.click('.diagram button:has(.response:has-text("Produce"):has-text("#5"))')
+    await says(page, '[data-list=wait]', words('lab.stored.append'))
+    await says(page, '.bench-details pre', /base_offset: 4/)
+    await says(page, '.bench-details details + details pre', /^0000 00 00 00/)
+    await says(page, '[data-list=effects]', words('lab.fact.acked'))
+  })
+
+  await t.test('keys step to the next decision and back, and play', async () => {
+    await page.selectOption('[name=step]', 'brokerFenced')
+    await page.focus('main')
+    await page.keyboard.press('.')
+    await says(page, 'tabmq-clock', words('event.fenced'))
+    const fenced = await now(page)
+    await page.keyboard.press(',')
+    await says(page, 'tabmq-clock', words('lab.notice.step'))
+    await page.keyboard.press(' ')
+    await until('the clock runs', async () => (await now(page)) > fenced)
+    await page.click('[data-layer=acks]')
+    await page.click('[data-do=settle]')
+    await says(page, '[data-node=shop]', /12.*12/)
+  })
+
+  await t.test('the exported run has the same digest without a browser', async () => {
+    await scrub(page, 8000)
+    assert.deepEqual(nativeDigests(await saved(page, '[data-do=export]')), [await digest(page)])
+  })
+
+  await t.test('without the held replication nothing is lost, and the runs differ by offset', async () => {
+    await page.click('[data-panel=script]')
+    await page.click('[data-command=holdReplication] [data-do=without]')
+    await says(page, '[data-compare=offsets] tbody tr', /5 ?shop #8.*shop #6/)
+    assert.deepEqual(
+      await page
+        .locator('tabmq-picture')
+        .evaluateAll((all) => all.map((one) => one.querySelectorAll('[data-node=shop] .bad').length)),
+      [1, 0],
+    )
+    assert.deepEqual(await violations(page), [])
+    await page.click('[data-do=close]')
+    await says(page, '.ledger-verdict.bad', /#6, #7/)
+  })
+
+  await t.test('a wrong command, link or file says what is wrong, and changes nothing', async () => {
+    const before = await digest(page)
+    await page.click('[data-do=command]')
+    await page.fill('dialog [name=client]', 'shop')
+    await page.keyboard.press('Enter')
+    await says(page, 'dialog [role=alert]', /shop은 이미 쓰고 있는 이름/)
+    await page.keyboard.press('Escape')
+    await visit(page, '#/lab?script=abc')
+    await says(page, '.lab-error', words('lab.link.damaged'))
+    await visit(page, address(1, { commands: [{ do: 'crash', broker: 0 }] }))
+    await says(page, '.lab-error', /commands\[0\]\.broker: must be/)
+    await page.setInputFiles('[name=run]', {
+      name: 'run.json',
+      mimeType: 'text/plain',
+      buffer: Buffer.from('{"version": 5}'),
+    })
+    await says(page, '.lab-error', /a later tabmq/)
+    assert.equal(await digest(page), before)
+  })
+})
 
 test('the picture has room for nine brokers and twenty clients, each of which can be slowed and killed', async (t) => {
   const clients = Array.from({ length: 20 }, (_, n) => ({

@@ -87,6 +87,12 @@ test('both languages have the setting in the question, and the same figures and 
   }
 })
 
+test('no text has a bracket that belongs to no blank or term', () => {
+  for (const [id, lesson] of Object.entries(COURSE))
+    for (const text of partsOf(lesson).flatMap(({ texts }) => texts.flatMap(Object.values)))
+      assert.doesNotMatch(text.replace(/\{[^{}]*\}|\[\[\w+(\|[^[\]]+)?\]\]/g, ''), /[{}]|\[\[/, id)
+})
+
 test('a setting is a sentence of its own in the question, unless it is a config or a broker', () => {
   for (const [id, { question, runs }] of Object.entries(COURSE)) {
     const isSentence = /(^|\. )\{setting\}\. /.test(question.en)

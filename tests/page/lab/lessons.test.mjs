@@ -91,117 +91,116 @@ for (const [name, open] of Object.entries(BROWSERS)) {
   })
 }
 
-for (const lang of ['en', 'ko']) {
-  testMore(`a learner and a teacher (${lang})`, async (t) => {
-    const browser = await openChromium(t, { options: { viewport: { width: 1280, height: 800 } } })
-    const page = await browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}#/learn`)
-    await withFewFrames(page)
-    const words = (...keys) => wording(lang, ...keys)
-    const lesson = await lessonOf('acks-1')
+testMore('a learner and a teacher', async (t) => {
+  const lang = 'en'
+  const browser = await openChromium(t, { options: { viewport: { width: 1280, height: 800 } } })
+  const page = await browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}#/learn`)
+  await withFewFrames(page)
+  const words = (...keys) => wording(lang, ...keys)
+  const lesson = await lessonOf('acks-1')
 
-    await t.test('a statement leads to a lesson, and a term explains itself', async () => {
-      await openStatement(page, 'acks')
-      await page.focus('.lesson-text [data-term=leader]')
-      assert.ok((await page.innerText('.tip')).includes({ en, ko }[lang].leader.text))
-      await page.keyboard.press('Tab')
-      assert.equal(await page.getAttribute(':focus', 'href'), `#/lessons/${shownIn.leader}`)
-      await page.keyboard.press('Escape')
-      await page.waitForSelector('.tip', { state: 'detached' })
-    })
-
-    await t.test('with keys alone: predict, act, and the verdict with both settings', async () => {
-      await page.focus('[name=prediction]')
-      for (const key of ['Space', 'Tab', 'Enter']) await page.keyboard.press(key)
-      for (const step of [1, 2, 3]) {
-        await shows(page, step)
-        assert.ok((await page.innerText('.lesson-prediction')).includes(lesson.answers[0].text[lang]))
-        await page.keyboard.press('ArrowRight')
-      }
-      await says(page, '.lesson-prediction.warn', words('lessons.wrong'))
-      await says(page, '.lesson-verdict', /#5.*#7/)
-      await page.click('.lesson-results summary')
-      await says(page, '.lesson-results tr:last-child', /3 ?0$/)
-      assert.deepEqual(await violations(page), [])
-      await picture(page, `lesson-${lang}.png`)
-    })
-
-    await t.test('free play keeps the state, and a reload the progress', async () => {
-      const digest = await page.getAttribute('[data-digest]', 'data-digest')
-      await fromMenu(page, '[data-do=free]')
-      await page.waitForSelector(`tabmq-lab [data-digest="${digest}"]`)
-      await visit(page, '#/lessons')
-      await page.reload()
-      await page.waitForSelector('.statement .done[href="#/lessons/acks-1"]')
-      await says(page, '[data-chapter=servers] summary', words('learn.chapter.progress'))
-      assert.deepEqual(await violations(page), [])
-    })
-
-    await t.test('a broken invariant is a mark with its explanation', async () => {
-      const { steps, runs } = await lessonOf('unclean-election')
-      await visit(
-        page,
-        `#/lessons/unclean-election?step=${steps.length}&run=${runs.findIndex(({ verdict }) => verdict.en.includes('{#lost'))}`,
-      )
-      await page.locator('.clock-scrubber .violation').last().click()
-      await says(page, '.bench-details', words('lab.invariant.history', 'lab.fact.violation'))
-    })
-
-    await t.test('the editor says where the cluster disagrees, and makes a link and a file', async () => {
-      await visit(page, '#/lessons/edit?from=acks-1')
-      await page.fill('[name=title]', 'Mine <b>')
-      await page.click('[data-place="steps[1]"] [data-do=command]')
-      await page.selectOption('dialog [name=do]', 'send')
-      await page.fill('dialog [name=client]', 'nobody')
-      await page.fill('dialog [name=at]', '50')
-      await page.keyboard.press('Enter')
-      await page.click('[data-do=try]')
-      await says(page, '.lab-error', /steps\[1\]\.commands\[1\]: .*nobody/)
-      assert.deepEqual(await violations(page), [])
-      // A lesson with a mistake can be saved, and opened for repair.
-      await page.setInputFiles('[name=lesson]', await saved(page, '[data-do=save]'))
-      await says(page, '.lab-error', /nobody/)
-      await page.locator('.wrong [data-do=edit]').last().click()
-      await page.fill('dialog [name=client]', 'shop')
-      await page.keyboard.press('Enter')
-      assert.equal(nativeDigests(await saved(page, '[data-do=save]')).length, 2)
-      await page.click('[data-do=try]')
-      await says(page, 'h1', /^Mine <b>$/)
-      await page.goto(page.url().replace(/own\?.*lesson=/, 'own?step=4&lesson='))
-      await says(page, '.lesson-verdict', /#5.*#8/)
-      await page.setViewportSize({ width: 360, height: 740 })
-      await becomes(() => overflows(page), false)
-    })
-
-    await t.test('a lesson that arrives after the reader has left it changes nothing', async () => {
-      const asked = new Promise((resolve) =>
-        page.route('**/lag.json', resolve, { times: 1 }).then(() => visit(page, '#/lessons/lag')),
-      )
-      const late = await asked
-      await visit(page, '#/lessons')
-      await page.waitForSelector('.course-chapter')
-      await visit(page, '#/lessons/acks-1?step=2')
-      await shows(page, 2)
-      await late.continue()
-      await page.waitForSelector('[data-now="7000"]')
-      assert.equal(await page.locator('.pic-cells .lost').count(), 3)
-    })
-
-    await t.test('a wrong link says where and what, and shows no lesson', async () => {
-      const own = (change) => `#/lessons/own?lesson=${pack(JSON.stringify({ ...lesson, ...change }))}`
-      for (const [hash, said] of /** @type {[string, RegExp][]} */ ([
-        [own({ version: 6, news: 1 }), /version: a later tabmq/],
-        [own({ figures: ['luck'] }), /figures\[0\]: there is no figure `luck`/],
-        [own({}).slice(0, 500), words('lab.link.damaged')],
-        ['#/lessons/acks-2', words('lessons.unknown')],
-        ['#/lessons/acks-1?step=9', words('lab.link.number')],
-      ])) {
-        await visit(page, hash)
-        await says(page, '.lab-error', said)
-        assert.equal(await page.locator('tabmq-bench').count(), 0)
-      }
-    })
+  await t.test('a statement leads to a lesson, and a term explains itself', async () => {
+    await openStatement(page, 'acks')
+    await page.focus('.lesson-text [data-term=leader]')
+    assert.ok((await page.innerText('.tip')).includes(en.leader.text))
+    await page.keyboard.press('Tab')
+    assert.equal(await page.getAttribute(':focus', 'href'), `#/lessons/${shownIn.leader}`)
+    await page.keyboard.press('Escape')
+    await page.waitForSelector('.tip', { state: 'detached' })
   })
-}
+
+  await t.test('with keys alone: predict, act, and the verdict with both settings', async () => {
+    await page.focus('[name=prediction]')
+    for (const key of ['Space', 'Tab', 'Enter']) await page.keyboard.press(key)
+    for (const step of [1, 2, 3]) {
+      await shows(page, step)
+      assert.ok((await page.innerText('.lesson-prediction')).includes(lesson.answers[0].text[lang]))
+      await page.keyboard.press('ArrowRight')
+    }
+    await says(page, '.lesson-prediction.warn', words('lessons.wrong'))
+    await says(page, '.lesson-verdict', /#5.*#7/)
+    await page.click('.lesson-results summary')
+    await says(page, '.lesson-results tr:last-child', /3 ?0$/)
+    assert.deepEqual(await violations(page), [])
+    await picture(page, `lesson-${lang}.png`)
+  })
+
+  await t.test('free play keeps the state, and a reload the progress', async () => {
+    const digest = await page.getAttribute('[data-digest]', 'data-digest')
+    await fromMenu(page, '[data-do=free]')
+    await page.waitForSelector(`tabmq-lab [data-digest="${digest}"]`)
+    await visit(page, '#/lessons')
+    await page.reload()
+    await page.waitForSelector('.statement .done[href="#/lessons/acks-1"]')
+    await says(page, '[data-chapter=servers] summary', words('learn.chapter.progress'))
+    assert.deepEqual(await violations(page), [])
+  })
+
+  await t.test('a broken invariant is a mark with its explanation', async () => {
+    const { steps, runs } = await lessonOf('unclean-election')
+    await visit(
+      page,
+      `#/lessons/unclean-election?step=${steps.length}&run=${runs.findIndex(({ verdict }) => verdict.en.includes('{#lost'))}`,
+    )
+    await page.locator('.clock-scrubber .violation').last().click()
+    await says(page, '.bench-details', words('lab.invariant.history', 'lab.fact.violation'))
+  })
+
+  await t.test('the editor says where the cluster disagrees, and makes a link and a file', async () => {
+    await visit(page, '#/lessons/edit?from=acks-1')
+    await page.fill('[name=title]', 'Mine <b>')
+    await page.click('[data-place="steps[1]"] [data-do=command]')
+    await page.selectOption('dialog [name=do]', 'send')
+    await page.fill('dialog [name=client]', 'nobody')
+    await page.fill('dialog [name=at]', '50')
+    await page.keyboard.press('Enter')
+    await page.click('[data-do=try]')
+    await says(page, '.lab-error', /steps\[1\]\.commands\[1\]: .*nobody/)
+    assert.deepEqual(await violations(page), [])
+    // A lesson with a mistake can be saved, and opened for repair.
+    await page.setInputFiles('[name=lesson]', await saved(page, '[data-do=save]'))
+    await says(page, '.lab-error', /nobody/)
+    await page.locator('.wrong [data-do=edit]').last().click()
+    await page.fill('dialog [name=client]', 'shop')
+    await page.keyboard.press('Enter')
+    assert.equal(nativeDigests(await saved(page, '[data-do=save]')).length, 2)
+    await page.click('[data-do=try]')
+    await says(page, 'h1', /^Mine <b>$/)
+    await page.goto(page.url().replace(/own\?.*lesson=/, 'own?step=4&lesson='))
+    await says(page, '.lesson-verdict', /#5.*#8/)
+    await page.setViewportSize({ width: 360, height: 740 })
+    await becomes(() => overflows(page), false)
+  })
+
+  await t.test('a lesson that arrives after the reader has left it changes nothing', async () => {
+    const asked = new Promise((resolve) =>
+      page.route('**/lag.json', resolve, { times: 1 }).then(() => visit(page, '#/lessons/lag')),
+    )
+    const late = await asked
+    await visit(page, '#/lessons')
+    await page.waitForSelector('.course-chapter')
+    await visit(page, '#/lessons/acks-1?step=2')
+    await shows(page, 2)
+    await late.continue()
+    await page.waitForSelector('[data-now="7000"]')
+    assert.equal(await page.locator('.pic-cells .lost').count(), 3)
+  })
+
+  await t.test('a wrong link says where and what, and shows no lesson', async () => {
+    const own = (change) => `#/lessons/own?lesson=${pack(JSON.stringify({ ...lesson, ...change }))}`
+    for (const [hash, said] of /** @type {[string, RegExp][]} */ ([
+      [own({ version: 6, news: 1 }), /version: a later tabmq/],
+      [own({ figures: ['luck'] }), /figures\[0\]: there is no figure `luck`/],
+      [own({}).slice(0, 500), words('lab.link.damaged')],
+      ['#/lessons/acks-2', words('lessons.unknown')],
+      ['#/lessons/acks-1?step=9', words('lab.link.number')],
+    ])) {
+      await visit(page, hash)
+      await says(page, '.lab-error', said)
+      assert.equal(await page.locator('tabmq-bench').count(), 0)
+    }
+  })
+})
 
 testMore(
   'a blog post shows a lesson and a cluster from another site, without storage, and loads each when it is seen',

@@ -118,7 +118,7 @@ testMore(
 )
 
 testMore('a preset replaces the untouched first setup without a question', async (t) => {
-  const page = await open(t, { view: 'activemq', query: 'storage=memory' })
+  const page = await open(t, { view: 'activemq', query: 'storage=memory', oneBroker: true })
   await running(page, 1)
   await page.click('[data-do=presets]')
   await page.click('[data-preset=cafe]')
@@ -135,7 +135,7 @@ testMore('a preset replaces the untouched first setup without a question', async
 })
 
 testMore('own destinations and consumers, a delay, and clear errors for bad input', async (t) => {
-  const page = await open(t, { view: 'activemq', query: 'demo=off' })
+  const page = await open(t, { view: 'activemq', query: 'demo=off', oneBroker: true })
   await says(page, SENTENCE, /There is no queue and no topic/)
   await page.click('[data-do=add-destination]')
   await page.fill('dialog [name=name]', 'a,b')
@@ -184,7 +184,7 @@ testMore('own destinations and consumers, a delay, and clear errors for bad inpu
 testMore(
   "another program's wildcards, virtual topics and temporary queues are drawn, but not its advisories",
   async (t) => {
-    const page = await open(t, { view: 'activemq', query: 'demo=off' })
+    const page = await open(t, { view: 'activemq', query: 'demo=off', oneBroker: true })
     await says(page, SENTENCE, /There is no queue/)
     await page.evaluate(
       async ([library, sdk]) => {

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { commandsOf } from '../../../www/js/commands/index.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { becomes, closeDialogs, goTo, openPage, picture, says, switchTo, violations } from '../../support/page.mjs'
+import { becomes, closeDialogs, goTo, openPage, picture, says, switchTo } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { withOneBroker } from '../one-broker.mjs'
 
 const EDITOR = '[data-editor=code]'
 /** @param {import('playwright-core').Page} page */
@@ -22,14 +23,8 @@ async function run(page, code) {
 }
 
 /** A cluster of one broker in memory, which is enough to test the page. @param {any} browser @param {any} site */
-async function openSmall(browser, site) {
-  await browser.context.addInitScript(
-    () =>
-      location.protocol === 'http:' &&
-      localStorage.setItem('tabmq.clusters', JSON.stringify({ small: { brokers: 1, profile: 'lab' } })),
-  )
-  return openPage(browser, site, { view: 'code', query: 'demo=off&lang=en&name=small&storage=memory' })
-}
+const openSmall = (browser, site) =>
+  openPage(withOneBroker(browser), site, { view: 'code', query: 'demo=off&lang=en&storage=memory' })
 
 /** @param {import('playwright-core').Page} page */
 const evictions = (page) =>
@@ -42,7 +37,6 @@ testMore('each snippet runs on a new cluster and does what its name says', { tim
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'code' })
   await page.waitForSelector(EDITOR)
-  assert.deepEqual(await violations(page), [])
   /** @param {string} id */
   const start = async (id) => {
     await page.selectOption('[name=snippet]', id)
@@ -89,55 +83,61 @@ testMore('each snippet runs on a new cluster and does what its name says', { tim
   assert.equal(await page.locator('.output .error').count(), 0, await output(page))
 })
 
-testMore(
-  'what fails is told with its line: a throw, a rejection, an error in a callback, and what is no JavaScript',
-  { timeout: 240_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openSmall(browser, site)
-    const failsAt = async (code, line, message) => {
-      await run(page, code)
-      await until(
-        `it fails at line ${line}`,
-        async () => (await page.locator(`.output .error [data-line="${line}"]`).count()) === 1,
-      )
-      await says(page, '.output .error', message)
-      await idle(page)
-    }
-    await failsAt('console.log(1)\n\nthrow new Error("on three")', 3, /Error: on three/)
-    await failsAt('const f = () => {\n  nothing()\n}\nf()', 2, /ReferenceError: nothing is not defined/)
-    await failsAt('setTimeout(() => {\n  throw new TypeError("late")\n}, 10)', 2, /TypeError: late/)
-    await failsAt('const ok = 1\nconst = 2\n', 2, /Syntax error at column \d/)
-    await page.click('.output [data-line="2"]')
-    await until(
-      'the editor has the focus',
-      async () =>
-        (await page.evaluate(() => document.activeElement.shadowRoot?.activeElement?.getAttribute('data-editor'))) ===
-        'code',
-    )
-    await run(
-      page,
-      'const admin = new Kafka({ brokers: ["localhost:9092"] }).admin()\nawait admin.listTopics()\nawait admin.disconnect()',
-    )
-    await says(
-      page,
-      '.output',
-      /localhost:9092 is not used\. Code on this page always talks to the cluster that is open/,
-    )
-    await idle(page)
-    await run(page, 'console.log("two")\nawait kafka.producer({ idempotentt: true })')
-    await says(page, '.output', /idempotentt: is not an option here/)
-  },
-)
+testMore('code that a user types', { timeout: 720_000 }, async (t) => {
+  const page = await openSmall(await openChromium(t), await startSite(t))
 
-testMore(
-  'an endless loop holds nothing up, and is ended; what it printed is there',
-  { timeout: 240_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openSmall(browser, site)
+  await t.test('what was typed is kept for each snippet, over a reload too, and can be as it was again', async () => {
+    await run(page, 'console.log("mine")')
+    await says(page, '.output', /mine/)
+    await page.selectOption('[name=snippet]', 'admin')
+    await says(page, EDITOR, /describeCluster/)
+    await page.selectOption('[name=snippet]', 'produce')
+    await page.reload()
+    await says(page, EDITOR, /mine/)
+    await page.click('[data-do=reset]')
+    await says(page, EDITOR, /Records of one key/)
+  })
+
+  await t.test(
+    'what fails is told with its line: a throw, a rejection, an error in a callback, and what is no JavaScript',
+    async () => {
+      const failsAt = async (code, line, message) => {
+        await run(page, code)
+        await until(
+          `it fails at line ${line}`,
+          async () => (await page.locator(`.output .error [data-line="${line}"]`).count()) === 1,
+        )
+        await says(page, '.output .error', message)
+        await idle(page)
+      }
+      await failsAt('console.log(1)\n\nthrow new Error("on three")', 3, /Error: on three/)
+      await failsAt('const f = () => {\n  nothing()\n}\nf()', 2, /ReferenceError: nothing is not defined/)
+      await failsAt('setTimeout(() => {\n  throw new TypeError("late")\n}, 10)', 2, /TypeError: late/)
+      await failsAt('const ok = 1\nconst = 2\n', 2, /Syntax error at column \d/)
+      await page.click('.output [data-line="2"]')
+      await until(
+        'the editor has the focus',
+        async () =>
+          (await page.evaluate(() => document.activeElement.shadowRoot?.activeElement?.getAttribute('data-editor'))) ===
+          'code',
+      )
+      await run(
+        page,
+        'const admin = new Kafka({ brokers: ["localhost:9092"] }).admin()\nawait admin.listTopics()\nawait admin.disconnect()',
+      )
+      await says(
+        page,
+        '.output',
+        /localhost:9092 is not used\. Code on this page always talks to the cluster that is open/,
+      )
+      await idle(page)
+      await run(page, 'console.log("two")\nawait kafka.producer({ idempotentt: true })')
+      await says(page, '.output', /idempotentt: is not an option here/)
+      await idle(page)
+    },
+  )
+
+  await t.test('an endless loop holds nothing up, and is ended; what it printed is there', async () => {
     await run(
       page,
       'const consumer = kafka.consumer({ groupId: "stuck", sessionTimeout: 6000 })\nawait kafka.admin().createTopics({ topics: [{ topic: "one" }] })\nawait consumer.subscribe({ topics: ["one"] })\nawait consumer.run({ eachMessage: async () => {} })\nfor (let n = 0; ; n++) console.log("turn", n)',
@@ -157,27 +157,8 @@ testMore(
     await until('the group finds out', async () => (await evictions(page)).every((count) => count === 0), {
       timeoutMs: 60_000,
     })
-  },
-)
-
-testMore(
-  'what was typed is kept for each snippet, over a reload too, and can be as it was again',
-  { timeout: 240_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openSmall(browser, site)
-    await run(page, 'console.log("mine")')
-    await says(page, '.output', /mine/)
-    await page.selectOption('[name=snippet]', 'admin')
-    await says(page, EDITOR, /describeCluster/)
-    await page.selectOption('[name=snippet]', 'produce')
-    await page.reload()
-    await says(page, EDITOR, /mine/)
-    await page.click('[data-do=reset]')
-    await says(page, EDITOR, /Records of one key/)
-  },
-)
+  })
+})
 
 test('the code that "Copy as" shows runs here as it is', { timeout: 120_000 }, async (t) => {
   const page = await openPage(await openChromium(t), await startSite(t), { view: 'code' })

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
+import { withOneBroker } from '../one-broker.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -10,7 +11,7 @@ import { testMore } from '../../support/tiers.mjs'
 const fill = (page, records) =>
   page.evaluate(async (records) => {
     const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
-    await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2, replicationFactor: 3 }] })
+    await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2 }] })
     const messages = Array.from({ length: records }, (_, n) => ({ key: String(n), value: `order ${n}` }))
     if (records) await kafka.producer().send({ topic: 'orders', messages })
   }, records)
@@ -81,7 +82,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'groups' })
+    const page = await openPage(withOneBroker(browser), site, { view: 'groups' })
     await fill(page, 40)
     await startMembers(page, 'share', 2)
     await becomes(async () => (await page.locator('[data-lag]').allTextContents()).join(' '), '0 0')
@@ -103,7 +104,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'groups' })
+    const page = await openPage(withOneBroker(browser), site, { view: 'groups' })
     await fill(page, 40)
     await startMembers(page, 'share', 1, '2')
     await says(page, '[data-dead-letters]', /or that were delivered too many times, are dropped/)

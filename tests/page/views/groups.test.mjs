@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { withOneBroker } from '../one-broker.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -10,8 +11,7 @@ import { test, testMore } from '../../support/tiers.mjs'
 const fill = (page, topic, records) =>
   page.evaluate(async ([topic, records]) => {
     const { admin, kafka, store } = /** @type {any} */ (globalThis).tabmq
-    if (!store.model.topics.has(topic))
-      await admin.createTopics({ topics: [{ topic, numPartitions: 4, replicationFactor: 3 }] })
+    if (!store.model.topics.has(topic)) await admin.createTopics({ topics: [{ topic, numPartitions: 4 }] })
     const from = Math.floor(Date.now() / 1000) * 1000 - 3_600_000
     await kafka.producer().send({
       topic,
@@ -119,7 +119,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'groups' })
+    const page = await openPage(withOneBroker(browser), site, { view: 'groups' })
     await fill(page, 'orders', 40)
     await startMembers(page, {
       group: 'shop',
@@ -186,7 +186,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'groups' })
+    const page = await openPage(withOneBroker(browser), site, { view: 'groups' })
     await fill(page, 'orders', 400)
     await startMembers(page, { group: 'slow', topics: 'orders', members: '1', perSecond: '10', commit: 'manual' })
     await until('it reads, slowly', async () => (await read(page)) > 0, { timeoutMs: 60_000 })
@@ -209,7 +209,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'groups' })
+    const page = await openPage(withOneBroker(browser), site, { view: 'groups' })
     const begun = await fill(page, 'orders', 80)
     await startMembers(page, { group: 'shop', topics: 'orders', members: '1', sessionTimeout: '6000' })
     await until('all is read', async () => (await read(page)) >= 80, { timeoutMs: 60_000 })
@@ -291,7 +291,7 @@ testMore(
 test('a group of another client is shown with its members and what they have', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'groups', query: 'demo=off&lang=ko' })
+  const page = await openPage(withOneBroker(browser), site, { view: 'groups', query: 'demo=off&lang=ko' })
   await fill(page, 'orders', 8)
   await page.evaluate(async () => {
     const consumer = /** @type {any} */ (globalThis).tabmq.cluster

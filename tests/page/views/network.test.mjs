@@ -107,13 +107,22 @@ testMore(
   },
 )
 
-testMore(
-  'at 1280 px 1 to 9 brokers stand on a ring, apart, and the keyboard reaches every link',
-  { timeout: 120_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site)
+testMore('the layout for other numbers of brokers', { timeout: 180_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t))
+
+  await t.test('why an even number of voters buys nothing is said when that is the case, and only then', async () => {
+    assert.equal(await page.$('[data-even-voters]'), null)
+    await page.evaluate(() => {
+      const { store } = /** @type {any} */ (globalThis).tabmq
+      const { brokers } = store.model
+      brokers.set(4, { ...brokers.get(3), id: 4 })
+      store.changed('brokers')
+    })
+    await page.waitForSelector('[data-even-voters]')
+    await says(page, '[data-even-voters]', /4 voters need a majority of 3, so only 1 may fail: no more than with 3/)
+  })
+
+  await t.test('at 1280 px 1 to 9 brokers stand on a ring, apart, and the keyboard reaches every link', async () => {
     await page.setViewportSize({ width: 1280, height: 720 })
     await page.keyboard.press('k')
     for (let count = 1; count <= 9; count++) {
@@ -139,25 +148,42 @@ testMore(
     await page.press('dialog a[href="#/network/link-4-9"]', 'Enter')
     await page.waitForSelector('.link-panel [data-direction="4>9"]')
     await page.waitForSelector('.stage [data-link="4-9"].chosen')
-  },
-)
+  })
+})
 
-testMore('the timeline names the members of groups, without their ids', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site)
-  await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.createTopics({ topics: [{ topic: 'orders' }] }))
-  for (const kind of ['classic', 'consumer', 'share']) {
-    const id = await page.evaluate(async (kind) => {
-      const { start } = await import(/** @type {any} */ ('/js/work/members.js'))
-      return start({ group: kind, kind, topics: ['orders'], clientId: `${kind}-1`, assignor: 'range' })
-    }, kind)
-    await says(page, '.timeline', new RegExp(`group ${kind} is Stable`))
-    await says(page, '.timeline', new RegExp(`: ${kind}-1 joined`))
-    await page.evaluate(async (id) => (await import(/** @type {any} */ ('/js/work/members.js'))).stop(id), id)
-    await says(page, '.timeline', new RegExp(`: ${kind}-1 left`))
-  }
-  assert.doesNotMatch(await page.innerText('.timeline'), /[\w-]{20}/)
+testMore('the timeline of a new cluster', { timeout: 180_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t))
+
+  await t.test('the timeline names the members of groups, without their ids', async () => {
+    await page.evaluate(() =>
+      /** @type {any} */ (globalThis).tabmq.admin.createTopics({ topics: [{ topic: 'orders' }] }),
+    )
+    for (const kind of ['classic', 'consumer', 'share']) {
+      const id = await page.evaluate(async (kind) => {
+        const { start } = await import(/** @type {any} */ ('/js/work/members.js'))
+        return start({ group: kind, kind, topics: ['orders'], clientId: `${kind}-1`, assignor: 'range' })
+      }, kind)
+      await says(page, '.timeline', new RegExp(`group ${kind} is Stable`))
+      await says(page, '.timeline', new RegExp(`: ${kind}-1 joined`))
+      await page.evaluate(async (id) => (await import(/** @type {any} */ ('/js/work/members.js'))).stop(id), id)
+      await says(page, '.timeline', new RegExp(`: ${kind}-1 left`))
+    }
+    assert.doesNotMatch(await page.innerText('.timeline'), /[\w-]{20}/)
+  })
+
+  await t.test('the timeline links each event to what it concerns', async () => {
+    await page.evaluate(() =>
+      /** @type {any} */ (globalThis).tabmq.admin.createTopics({
+        topics: [{ topic: 'mine', numPartitions: 1, replicationFactor: 3 }],
+      }),
+    )
+    await page.click('.timeline a[href="#/topics/mine"] >> nth=0')
+    await page.waitForSelector('tabmq-topics')
+    await says(page, 'tabmq-topic h1', /^mine$/)
+    await page.goBack()
+    await page.click('.timeline a.who >> nth=0')
+    await page.waitForSelector('.broker.pointed')
+  })
 })
 
 test(
@@ -233,39 +259,3 @@ testMore('a frozen broker is found out by its heartbeat only, and starts again',
   await page.click(`[data-broker="${victim}"] [data-do=start]`)
   await page.waitForSelector(`[data-broker="${victim}"].running`, { timeout: 60_000 })
 })
-
-testMore('the timeline links each event to what it concerns', { timeout: 60_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site)
-  await page.evaluate(() =>
-    /** @type {any} */ (globalThis).tabmq.admin.createTopics({
-      topics: [{ topic: 'mine', numPartitions: 1, replicationFactor: 3 }],
-    }),
-  )
-  await page.click('.timeline a[href="#/topics/mine"] >> nth=0')
-  await page.waitForSelector('tabmq-topics')
-  await says(page, 'tabmq-topic h1', /^mine$/)
-  await page.goBack()
-  await page.click('.timeline a.who >> nth=0')
-  await page.waitForSelector('.broker.pointed')
-})
-
-testMore(
-  'why an even number of voters buys nothing is said when that is the case, and only then',
-  { timeout: 60_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site)
-    assert.equal(await page.$('[data-even-voters]'), null)
-    await page.evaluate(() => {
-      const { store } = /** @type {any} */ (globalThis).tabmq
-      const { brokers } = store.model
-      brokers.set(4, { ...brokers.get(3), id: 4 })
-      store.changed('brokers')
-    })
-    await page.waitForSelector('[data-even-voters]')
-    await says(page, '[data-even-voters]', /4 voters need a majority of 3, so only 1 may fail: no more than with 3/)
-  },
-)

@@ -61,7 +61,7 @@ test(
   'the six patterns can be built by clicking, shared by link, and run as programs',
   { timeout: 600_000 },
   async (t) => {
-    const page = await open(t, { query: 'demo=off' })
+    const page = await open(t, { query: 'demo=off', oneBroker: true })
     const visitor = await openChromium(t, { profile: await temporaryProfile(t) })
     const { env, addVhost } = await startBroker(t)
     for (const { id, build, check } of PATTERNS)

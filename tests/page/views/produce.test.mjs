@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { withOneBroker } from '../one-broker.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -213,7 +214,7 @@ testMore(
 testMore('records that no ack was asked for are sent, and never called acked', { timeout: 90_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'produce' })
+  const page = await openPage(withOneBroker(browser), site, { view: 'produce' })
   await page.selectOption('[data-form=generator] [name=acks]', '0')
   await page.click('[data-form=generator] button.primary')
   await until('records are sent', async () => (await figure(page, 'sent')) > 0, { timeoutMs: 60_000 })
@@ -232,7 +233,9 @@ testMore(
     for (const [index, codec] of ['gzip', 'snappy', 'lz4', 'zstd'].entries()) {
       await page.fill('[data-form=generator] [name=topic]', codec)
       await page.fill('[data-form=generator] [name=rate]', '2000')
-      await page.fill('[data-form=generator] [name=count]', '3000')
+      // The first one must last until its leader is killed.
+      const count = index === 0 ? 3000 : 300
+      await page.fill('[data-form=generator] [name=count]', String(count))
       await page.selectOption('[data-form=generator] [name=compression]', { label: codec })
       await page.click('[data-form=generator] button.primary')
       if (index === 0) {
@@ -250,7 +253,7 @@ testMore(
         { timeoutMs: 90_000 },
       )
       // Each record is there once, although a leader crashed. A new leader learns its high watermark when its followers fetch.
-      await becomes(async () => sum(await written(page, codec)), 3000)
+      await becomes(async () => sum(await written(page, codec)), count)
     }
     assert.equal((await page.locator('[data-figure=failed]').allTextContents()).join(' '), '0 0 0 0')
   },
@@ -262,7 +265,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'produce' })
+    const page = await openPage(withOneBroker(browser), site, { view: 'produce' })
     await page.click('[data-preset=million]')
     await page.fill('[data-form=generator] [name=topic]', 'million')
     // Slow enough that it does not end during the test.
@@ -366,7 +369,7 @@ testMore(
 testMore('sample data of several kinds is produced with one click, keyed', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'produce', query: 'demo=off&lang=ko' })
+  const page = await openPage(withOneBroker(browser), site, { view: 'produce', query: 'demo=off&lang=ko' })
   for (const [name, rows] of /** @type {[string, number][]} */ ([
     ['penguins', 344],
     ['stocks', 560],

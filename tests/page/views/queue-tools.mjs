@@ -1,6 +1,7 @@
 // What a user does in the views of queues, for any of their clients.
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, openPage } from '../../support/page.mjs'
+import { withOneBroker } from '../one-broker.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -8,9 +9,9 @@ export const SENTENCE = '[data-sentence]'
 export const MARKUP = '<img src=x>'
 
 /** @param {import('node:test').TestContext} t */
-export async function open(t, { view = 'rabbitmq', query = '', reducedMotion = 'reduce' } = {}) {
+export async function open(t, { view = 'rabbitmq', query = '', reducedMotion = 'reduce', oneBroker = false } = {}) {
   const browser = await openChromium(t, { options: { reducedMotion, viewport: { width: 1280, height: 720 } } })
-  return openPage(browser, await startSite(t), { view, query: `lang=en&${query}` })
+  return openPage(oneBroker ? withOneBroker(browser) : browser, await startSite(t), { view, query: `lang=en&${query}` })
 }
 
 export const texts = async (/** @type {Page} */ page, /** @type {string} */ selector) =>

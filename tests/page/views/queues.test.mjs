@@ -220,7 +220,7 @@ testMore('acks by hand, a prefetch, a killed consumer and a killed queue server 
 })
 
 testMore('a user builds on the picture', async (t) => {
-  const page = await open(t, { query: 'demo=off&storage=memory' })
+  const page = await open(t, { query: 'demo=off&storage=memory', oneBroker: true })
   await says(page, SENTENCE, /has no queue/)
   const keys = async () => (await texts(page, '.qp-key bdi')).sort()
 
@@ -418,7 +418,7 @@ testMore("an address starts no client in an app's cluster", async (t) => {
 })
 
 test('a dropped definitions.json is drawn and played, whatever its users; a wrong one changes nothing', async (t) => {
-  const page = await open(t, { view: 'topics', query: 'demo=off&storage=memory' })
+  const page = await open(t, { view: 'topics', query: 'demo=off&storage=memory', oneBroker: true })
   const queue = (vhost, name, given = {}) => ({ vhost, name, durable: true, auto_delete: false, arguments: given })
   for (const [content, reason] of /** @type {[unknown, RegExp][]} */ ([
     ['a,b\n1,2', /It is not JSON/],

@@ -4,14 +4,15 @@ import { readFile } from 'node:fs/promises'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, openPage, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { withOneBroker } from '../one-broker.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** @param {import('node:test').TestContext} t @param {any} [options] of browser */
-async function open(t, options) {
+/** @param {import('node:test').TestContext} t @param {{ brokers?: 1 | 3, permissions?: string[] }} [settings] */
+async function open(t, { brokers = 1, ...options } = {}) {
   const site = await startSite(t)
   const browser = await openChromium(t, { options })
-  const page = await openPage(browser, site, { view: 'records' })
+  const page = await openPage(brokers === 1 ? withOneBroker(browser) : browser, site, { view: 'records' })
   return { site, browser, page }
 }
 
@@ -114,7 +115,7 @@ testMore(
   'all partitions are merged, newest first; the oldest, a time and an offset are reached, and a wrong one is told beside its field',
   { timeout: 120_000 },
   async (t) => {
-    const { page } = await open(t)
+    const { page } = await open(t, { brokers: 3 })
     await says(page, 'tabmq-records', /There is no topic yet/)
     await spread(page, 0, 3000)
     await begins(page, [2999, 2998, 2997, 2996])
@@ -379,7 +380,7 @@ testMore(
   'empty partitions, deleted records and a dead leader: the list says what it has',
   { timeout: 120_000 },
   async (t) => {
-    const { page } = await open(t)
+    const { page } = await open(t, { brokers: 3 })
     await spread(page, 0, 2)
     await page.selectOption('[name=partition]', '2')
     await says(page, '.records-list', /other partitions have some/)
@@ -408,7 +409,7 @@ testMore(
   'all that is listed or matches is saved, beyond the screen; Cancel saves nothing',
   { timeout: 240_000 },
   async (t) => {
-    const { page } = await open(t)
+    const { page } = await open(t, { brokers: 3 })
     await spread(page, 0, 20_000)
     await begins(page, [19_999, 19_998])
     const all = Array.from({ length: 20_000 }, (_, n) => `n${n}`)
@@ -443,7 +444,7 @@ testMore(
   '1,000 partitions take few elements and requests, in Records and on their page',
   { timeout: 290_000 },
   async (t) => {
-    const { page } = await open(t)
+    const { page } = await open(t, { brokers: 3 })
     await visit(page, '#/topics')
     await spread(page, 0, 3000, { topic: 'three' })
     await spread(page, 0, 3000, { topic: 'thousand', partitions: 1000 })
@@ -526,7 +527,7 @@ testMore(
   'a long search shows how far it is, leaves the page responsive, and is cancelled with what it has',
   { timeout: 240_000 },
   async (t) => {
-    const { page } = await open(t)
+    const { page } = await open(t, { brokers: 3 })
     await fill(page, 100_000, { batch: 2000 })
     await shows(page, 'guest-99999')
     await page.evaluate(() => {
@@ -571,7 +572,7 @@ testMore(
   'new records appear on top, also among matches, and move neither a scrolled list nor an open record',
   { timeout: 240_000 },
   async (t) => {
-    const { page } = await open(t)
+    const { page } = await open(t, { brokers: 3 })
     await spread(page, 0, 300)
     await begins(page, [299, 298])
     await spread(page, 300, 310)
@@ -695,21 +696,6 @@ testMore(
     await page.keyboard.press('End')
     await shows(page, 'record 999999')
     assert.ok((await rows(page)).length < 80, 'only those in sight are in the page')
-    // Scrolling by the wheel: how long frames take.
-    const frames = await page.evaluate(async () => {
-      const box = document.querySelector('.virtual')
-      const times = []
-      let last = performance.now()
-      for (let step = 0; step < 120; step++) {
-        box.scrollTop -= 40
-        await new Promise(requestAnimationFrame)
-        const now = performance.now()
-        times.push(now - last)
-        last = now
-      }
-      return times.sort((a, b) => a - b)
-    })
-    t.diagnostic(`frames while scrolling: median ${frames[60].toFixed(1)} ms, 95 % within ${frames[114].toFixed(1)} ms`)
   },
 )
 

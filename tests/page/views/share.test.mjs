@@ -5,6 +5,7 @@ import { unzipSync, zipSync } from 'fflate'
 import { openChromium, resultFile, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, goTo, openPage, picture, ready, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
+import { withOneBroker } from '../one-broker.mjs'
 
 /** Fills a cluster with two topics, one of them with a config, and a group that has read some records. @param {import('playwright-core').Page} page */
 const fill = (page) =>
@@ -166,29 +167,7 @@ testMore('a snapshot with queues is offered a new cluster, where its queues and 
   assert.equal((await api('GET', 'queues/%2F/invoices')).messages, 1)
 })
 
-testMore(
-  'the import of a cluster is cancelled: what it had created is gone, and it works the next time',
-  { timeout: 120_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'share' })
-    await fill(page)
-    const path = await resultFile('cancelled.tabmq.zip')
-    await exported(page, path)
-    await page.goto(`${site.url}/?demo=off&lang=en&name=copy#/share`)
-    await ready(page)
-    // While the second topic is written, the first one exists already.
-    await cancelWhen(page, 'keep', { words: 'Writing orders' })
-    await page.setInputFiles('[name=import-zip]', path)
-    await says(page, '[data-note=keep]', /^Cancelled\. Everything that had been created so far was deleted/)
-    await becomes(() => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()), [])
-    await page.setInputFiles('[name=import-zip]', path)
-    await says(page, '[data-note=keep].good', /2 topics, 50 records/, { timeoutMs: 60_000 })
-  },
-)
-
-testMore('a file that is wrong is refused whole, with its place, in words', { timeout: 240_000 }, async (t) => {
+testMore('an import that does not finish', { timeout: 360_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'share' })
@@ -199,65 +178,84 @@ testMore('a file that is wrong is refused whole, with its place, in words', { ti
   await page.goto(`${site.url}/?demo=off&lang=en&name=wrong#/share`)
   await ready(page)
 
-  /** @param {string} name @param {Record<string, Uint8Array>} files */
-  const says = async (name, files) => {
-    const file = await resultFile(name)
-    await writeFile(file, zipSync(files, { level: 0 }))
-    await page.setInputFiles('[name=import-zip]', file)
-    await until(
-      `${name} is refused`,
-      async () => (await page.textContent('[data-note=keep]')).includes(name) && (await page.$('[data-note=keep].bad')),
+  await t.test('a file that is wrong is refused whole, with its place, in words', async () => {
+    /** @param {string} name @param {Record<string, Uint8Array>} files */
+    const says = async (name, files) => {
+      const file = await resultFile(name)
+      await writeFile(file, zipSync(files, { level: 0 }))
+      await page.setInputFiles('[name=import-zip]', file)
+      await until(
+        `${name} is refused`,
+        async () =>
+          (await page.textContent('[data-note=keep]')).includes(name) && (await page.$('[data-note=keep].bad')),
+      )
+      assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()), [], name)
+      const text = await page.textContent('[data-note=keep]')
+      assert.match(text, /Nothing was imported/)
+      return text
+    }
+    const changed = (change) => {
+      const manifest = JSON.parse(Buffer.from(whole['manifest.json']).toString())
+      change(manifest)
+      return { ...whole, 'manifest.json': Buffer.from(JSON.stringify(manifest)) }
+    }
+    const log = Object.keys(whole).find((one) => /topics\/orders\/orders-1\/.*\.log$/.test(one))
+    const broken = whole[log].slice()
+    broken[broken.length - 3] ^= 0xff
+    assert.match(
+      await says('changed.zip', { ...whole, [log]: broken }),
+      /topics\/orders\/orders-1\/0{20}\.log, byte \d+/,
     )
-    assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()), [], name)
-    const text = await page.textContent('[data-note=keep]')
-    assert.match(text, /Nothing was imported/)
-    return text
-  }
-  const changed = (change) => {
-    const manifest = JSON.parse(Buffer.from(whole['manifest.json']).toString())
-    change(manifest)
-    return { ...whole, 'manifest.json': Buffer.from(JSON.stringify(manifest)) }
-  }
-  const log = Object.keys(whole).find((one) => /topics\/orders\/orders-1\/.*\.log$/.test(one))
-  const broken = whole[log].slice()
-  broken[broken.length - 3] ^= 0xff
-  assert.match(await says('changed.zip', { ...whole, [log]: broken }), /topics\/orders\/orders-1\/0{20}\.log, byte \d+/)
-  assert.match(
-    await says('cut.zip', { ...whole, [log]: whole[log].slice(0, -5) }),
-    /topics\/orders\/orders-1\/0{20}\.log, byte \d+/,
+    assert.match(
+      await says('cut.zip', { ...whole, [log]: whole[log].slice(0, -5) }),
+      /topics\/orders\/orders-1\/0{20}\.log, byte \d+/,
+    )
+    assert.match(
+      await says(
+        'newer.zip',
+        changed((manifest) => {
+          manifest.version = 9
+        }),
+      ),
+      /version 9 is newer than this page/,
+    )
+    assert.match(
+      await says(
+        'unknown.zip',
+        changed((manifest) => {
+          manifest.topics[0].colour = 'red'
+        }),
+      ),
+      /topics\[0\]\.colour: unknown to this page/,
+    )
+    assert.match(
+      await says(
+        'lost.zip',
+        changed((manifest) => {
+          manifest.topics.push({ ...manifest.topics[0], topic: 'lost' })
+        }),
+      ),
+      /files of topic lost are missing/,
+    )
+    assert.match(
+      await says('stray.zip', { ...whole, 'notes.txt': Buffer.from('x') }),
+      /notes\.txt: it belongs to no topic/,
+    )
+    assert.match(await says('json.zip', { ...whole, 'manifest.json': Buffer.from('{') }), /manifest\.json: not JSON/)
+  })
+
+  await t.test(
+    'the import of a cluster is cancelled: what it had created is gone, and it works the next time',
+    async () => {
+      // While the second topic is written, the first one exists already.
+      await cancelWhen(page, 'keep', { words: 'Writing orders' })
+      await page.setInputFiles('[name=import-zip]', path)
+      await says(page, '[data-note=keep]', /^Cancelled\. Everything that had been created so far was deleted/)
+      await becomes(() => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()), [])
+      await page.setInputFiles('[name=import-zip]', path)
+      await says(page, '[data-note=keep].good', /2 topics, 50 records/, { timeoutMs: 60_000 })
+    },
   )
-  assert.match(
-    await says(
-      'newer.zip',
-      changed((manifest) => {
-        manifest.version = 9
-      }),
-    ),
-    /version 9 is newer than this page/,
-  )
-  assert.match(
-    await says(
-      'unknown.zip',
-      changed((manifest) => {
-        manifest.topics[0].colour = 'red'
-      }),
-    ),
-    /topics\[0\]\.colour: unknown to this page/,
-  )
-  assert.match(
-    await says(
-      'lost.zip',
-      changed((manifest) => {
-        manifest.topics.push({ ...manifest.topics[0], topic: 'lost' })
-      }),
-    ),
-    /files of topic lost are missing/,
-  )
-  assert.match(
-    await says('stray.zip', { ...whole, 'notes.txt': Buffer.from('x') }),
-    /notes\.txt: it belongs to no topic/,
-  )
-  assert.match(await says('json.zip', { ...whole, 'manifest.json': Buffer.from('{') }), /manifest\.json: not JSON/)
 })
 
 testMore('what the page did can be copied as commands, quoted for the shell', { timeout: 120_000 }, async (t) => {
@@ -303,7 +301,7 @@ testMore('what the page did can be copied as commands, quoted for the shell', { 
 testMore('a long value is never printed whole, and is copied whole', async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t, { options: { permissions: ['clipboard-read', 'clipboard-write'] } })
-  const page = await openPage(browser, site, { view: 'share' })
+  const page = await openPage(withOneBroker(browser), site, { view: 'share' })
   await page.evaluate(async () => {
     const producer = /** @type {any} */ (globalThis).tabmq.kafka.producer()
     for (const value of ['x'.repeat(900_000), 'a line\n'.repeat(100_000)])

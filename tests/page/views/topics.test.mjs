@@ -128,54 +128,87 @@ test(
   },
 )
 
-testMore(
-  'configs: changed ones stand out with their default beside them; editing, a refused value, and back to the default',
-  { timeout: 90_000 },
-  async (t) => {
-    const { page } = await open(t)
-    await createTopic(page, { topic: 'orders', numPartitions: 1, replicationFactor: 3 })
-    await page.click('a.topic-link')
-    await says(page, 'tabmq-topic-configs', /All configs have their default values/)
-    await page.check('[name=all-configs]')
-    const row = (name) =>
-      page.$$eval(`tr[data-key="${name}"] td`, (cells) =>
-        cells.slice(0, 3).map((cell) => cell.textContent.trim().replace(/\s+/g, ' ')),
+testMore('the page of a topic', { timeout: 210_000 }, async (t) => {
+  const { page } = await open(t)
+  await createTopic(page, { topic: 'orders', numPartitions: 1, replicationFactor: 3 })
+  await page.click('a.topic-link')
+
+  await t.test(
+    'configs: changed ones stand out with their default beside them; editing, a refused value, and back to the default',
+    async () => {
+      await says(page, 'tabmq-topic-configs', /All configs have their default values/)
+      await page.check('[name=all-configs]')
+      const row = (name) =>
+        page.$$eval(`tr[data-key="${name}"] td`, (cells) =>
+          cells.slice(0, 3).map((cell) => cell.textContent.trim().replace(/\s+/g, ' ')),
+        )
+      await becomes(() => row('retention.ms'), ['retention.ms', '604800000 7 days', '604800000 7 days'])
+      await page.click('[data-config="retention.ms"]')
+      await says(page, 'dialog [data-doc]', /Segments whose records are all older than this are deleted/)
+      assert.equal((await page.textContent('dialog')).split('604800000').length, 2, 'the default stands there once')
+      await page.fill('dialog [name=value]', '-7')
+      assert.deepEqual(await violations(page), [])
+      await page.click('dialog button.primary')
+      await until('the broker says why not', async () =>
+        /INVALID_CONFIG/.test((await page.locator('dialog .error').allTextContents()).join()),
       )
-    await becomes(() => row('retention.ms'), ['retention.ms', '604800000 7 days', '604800000 7 days'])
-    await page.click('[data-config="retention.ms"]')
-    await says(page, 'dialog [data-doc]', /Segments whose records are all older than this are deleted/)
-    assert.equal((await page.textContent('dialog')).split('604800000').length, 2, 'the default stands there once')
-    await page.fill('dialog [name=value]', '-7')
-    assert.deepEqual(await violations(page), [])
-    await page.click('dialog button.primary')
-    await until('the broker says why not', async () =>
-      /INVALID_CONFIG/.test((await page.locator('dialog .error').allTextContents()).join()),
+      assert.equal(await page.inputValue('dialog [name=value]'), '-7')
+      await page.fill('dialog [name=value]', '3600000')
+      await page.click('dialog button:has-text("Copy as")')
+      await says(
+        page,
+        'dialog.wide',
+        /kafka-configs\.sh .*--alter --entity-type topics --entity-name orders \\ --add-config retention\.ms=3600000/,
+      )
+      await page.keyboard.press('Escape')
+      await page.click('dialog button.primary')
+      await page.waitForSelector('dialog', { state: 'detached' })
+      await page.uncheck('[name=all-configs]')
+      await becomes(() => row('retention.ms'), ['retention.ms changed', '3600000 60 min', '604800000 7 days'])
+      const configs = await page.evaluate(() =>
+        /** @type {any} */ (globalThis).tabmq.admin.describeConfigs({ resources: [{ type: 2, name: 'orders' }] }),
+      )
+      assert.equal(
+        configs.resources[0].configEntries.find(({ configName }) => configName === 'retention.ms').configValue,
+        '3600000',
+      )
+      await page.click('[data-config="retention.ms"]')
+      await page.click('dialog [data-do=reset]')
+      await says(page, 'tabmq-topic-configs', /All configs have their default values/)
+    },
+  )
+
+  await t.test('leadership is given back to the preferred replica by a click', async () => {
+    const partition = () =>
+      page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.model.topics.get('orders')[0])
+    // The brokers elect preferred leaders periodically. If they have done so, reverses the order once more.
+    await until(
+      'the preferred replica was made leader by hand',
+      async () => {
+        const { leader, replicas } = await partition()
+        if ((await page.$('[data-do=elect-one]')) === null) {
+          if (leader === replicas[0]) {
+            await page.evaluate(
+              (replicas) =>
+                /** @type {any} */ (globalThis).tabmq.admin.alterPartitionReassignments({
+                  topics: [{ topic: 'orders', partitionAssignment: [{ partition: 0, replicas }] }],
+                }),
+              [...replicas.slice(1), replicas[0]],
+            )
+          }
+          return false
+        }
+        await page.click('[data-do=elect-one]', { timeout: 2000 }).catch(() => {})
+        return /1 partition is led by its preferred replica again/.test(await page.textContent('.toasts'))
+      },
+      { timeoutMs: 60_000 },
     )
-    assert.equal(await page.inputValue('dialog [name=value]'), '-7')
-    await page.fill('dialog [name=value]', '3600000')
-    await page.click('dialog button:has-text("Copy as")')
-    await says(
-      page,
-      'dialog.wide',
-      /kafka-configs\.sh .*--alter --entity-type topics --entity-name orders \\ --add-config retention\.ms=3600000/,
-    )
-    await page.keyboard.press('Escape')
-    await page.click('dialog button.primary')
-    await page.waitForSelector('dialog', { state: 'detached' })
-    await page.uncheck('[name=all-configs]')
-    await becomes(() => row('retention.ms'), ['retention.ms changed', '3600000 60 min', '604800000 7 days'])
-    const configs = await page.evaluate(() =>
-      /** @type {any} */ (globalThis).tabmq.admin.describeConfigs({ resources: [{ type: 2, name: 'orders' }] }),
-    )
-    assert.equal(
-      configs.resources[0].configEntries.find(({ configName }) => configName === 'retention.ms').configValue,
-      '3600000',
-    )
-    await page.click('[data-config="retention.ms"]')
-    await page.click('dialog [data-do=reset]')
-    await says(page, 'tabmq-topic-configs', /All configs have their default values/)
-  },
-)
+    await until('it leads', async () => {
+      const { leader, replicas } = await partition()
+      return leader === replicas[0] && (await page.getAttribute('[data-leader]', 'data-leader')) === String(leader)
+    })
+  })
+})
 
 testMore(
   'a config that is changed elsewhere is shown by itself, told on the timeline, and held by a pause',
@@ -349,41 +382,62 @@ testMore(
   },
 )
 
-testMore(
-  'more partitions, fewer are refused; a topic is deleted after a question, and the address of one that is not there says so',
-  { timeout: 90_000 },
-  async (t) => {
-    const { page } = await open(t)
-    await createTopic(page, { topic: 'orders', numPartitions: 2, replicationFactor: 3 })
-    await page.click('a.topic-link')
-    await page.click('[data-do=partitions]')
-    await page.fill('dialog [name=count]', '2')
-    await page.click('dialog button.primary')
-    await says(page, 'dialog .error', /Enter a whole number from 3 to/)
-    assert.deepEqual(await violations(page), [])
-    await page.fill('dialog [name=count]', '5')
-    await page.click('dialog button.primary')
-    await until('five are drawn', async () => (await page.locator('tabmq-topic [data-partition]').count()) === 5)
-    await page.evaluate(() => {
-      location.hash = '#/topics/orders?partition=4'
-    })
-    await page.waitForSelector('[data-partition="4"].pointed')
-    await page.click('[data-do=delete]')
-    await page.click('dialog button:has-text("Cancel")')
-    await says(page, 'tabmq-topic h1', /^orders$/)
-    await page.click('[data-do=delete]')
-    await page.click('dialog button.danger')
-    await until('it is gone', async () => /There is no topic yet/.test(await page.textContent('tabmq-topics')))
-    await page.evaluate(() => {
-      location.hash = '#/topics/nowhere'
-    })
-    await until('the address says so', async () =>
-      /There is no topic nowhere/.test(await page.textContent('tabmq-topics')),
-    )
-    await goTo(page, 'topics')
-    await page.waitForSelector('[data-form=create]')
-  },
-)
+testMore('topics come and go', { timeout: 180_000 }, async (t) => {
+  const { page } = await open(t)
+
+  await t.test(
+    "a topic named like Kafka's own is listed and deleted, and what was said of it goes with it",
+    async () => {
+      await page.fill('[name=topic]', '__mine')
+      for (const [times, selector] of /** @type {const} */ ([
+        [1, '[data-note=topic].good'],
+        [2, '[data-field=topic] .error'],
+      ])) {
+        for (let time = 0; time < times; time++) await page.click('[data-form=create] button.primary')
+        await page.waitForSelector(selector)
+        await produce(page, '__mine', 1)
+        await says(page, 'tabmq-topics h2', /^1 topic, 1 record$/)
+        await page.click('[data-delete=__mine]')
+        await page.click('dialog button.danger')
+        await page.waitForSelector(selector, { state: 'detached' })
+      }
+    },
+  )
+
+  await t.test(
+    'more partitions, fewer are refused; a topic is deleted after a question, and the address of one that is not there says so',
+    async () => {
+      await createTopic(page, { topic: 'orders', numPartitions: 2, replicationFactor: 3 })
+      await page.click('a.topic-link:text-is("orders")')
+      await page.click('[data-do=partitions]')
+      await page.fill('dialog [name=count]', '2')
+      await page.click('dialog button.primary')
+      await says(page, 'dialog .error', /Enter a whole number from 3 to/)
+      assert.deepEqual(await violations(page), [])
+      await page.fill('dialog [name=count]', '5')
+      await page.click('dialog button.primary')
+      await until('five are drawn', async () => (await page.locator('tabmq-topic [data-partition]').count()) === 5)
+      await page.evaluate(() => {
+        location.hash = '#/topics/orders?partition=4'
+      })
+      await page.waitForSelector('[data-partition="4"].pointed')
+      await page.click('[data-do=delete]')
+      await page.click('dialog button:has-text("Cancel")')
+      await says(page, 'tabmq-topic h1', /^orders$/)
+      await page.click('[data-do=delete]')
+      await page.click('dialog button.danger')
+      await until('it is gone', async () => /There is no topic yet/.test(await page.textContent('tabmq-topics')))
+      await page.evaluate(() => {
+        location.hash = '#/topics/nowhere'
+      })
+      await until('the address says so', async () =>
+        /There is no topic nowhere/.test(await page.textContent('tabmq-topics')),
+      )
+      await goTo(page, 'topics')
+      await page.waitForSelector('[data-form=create]')
+    },
+  )
+})
 
 testMore(
   "replicas are moved to other brokers with their progress in sight, a move that can't end is cancelled, and wrong ids are told",
@@ -447,39 +501,6 @@ testMore(
     await becomes(replicasOf, wanted)
   },
 )
-
-testMore('leadership is given back to the preferred replica by a click', { timeout: 120_000 }, async (t) => {
-  const { page } = await open(t)
-  await createTopic(page, { topic: 'orders', numPartitions: 1, replicationFactor: 3 })
-  await page.click('a.topic-link')
-  const partition = () => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.model.topics.get('orders')[0])
-  // The brokers elect preferred leaders periodically. If they have done so, reverses the order once more.
-  await until(
-    'the preferred replica was made leader by hand',
-    async () => {
-      const { leader, replicas } = await partition()
-      if ((await page.$('[data-do=elect-one]')) === null) {
-        if (leader === replicas[0]) {
-          await page.evaluate(
-            (replicas) =>
-              /** @type {any} */ (globalThis).tabmq.admin.alterPartitionReassignments({
-                topics: [{ topic: 'orders', partitionAssignment: [{ partition: 0, replicas }] }],
-              }),
-            [...replicas.slice(1), replicas[0]],
-          )
-        }
-        return false
-      }
-      await page.click('[data-do=elect-one]', { timeout: 2000 }).catch(() => {})
-      return /1 partition is led by its preferred replica again/.test(await page.textContent('.toasts'))
-    },
-    { timeoutMs: 60_000 },
-  )
-  await until('it leads', async () => {
-    const { leader, replicas } = await partition()
-    return leader === replicas[0] && (await page.getAttribute('[data-leader]', 'data-leader')) === String(leader)
-  })
-})
 
 testMore(
   'a compaction shows how far each broker is, is cancelled half-way without loss, and done again by a click',
@@ -589,27 +610,6 @@ testMore(
       'as it was before',
     )
     assert.deepEqual(await latest(), [200, '119'])
-  },
-)
-
-testMore(
-  "a topic named like Kafka's own is listed and deleted, and what was said of it goes with it",
-  { timeout: 90_000 },
-  async (t) => {
-    const { page } = await open(t)
-    await page.fill('[name=topic]', '__mine')
-    for (const [times, selector] of /** @type {const} */ ([
-      [1, '[data-note=topic].good'],
-      [2, '[data-field=topic] .error'],
-    ])) {
-      for (let time = 0; time < times; time++) await page.click('[data-form=create] button.primary')
-      await page.waitForSelector(selector)
-      await produce(page, '__mine', 1)
-      await says(page, 'tabmq-topics h2', /^1 topic, 1 record$/)
-      await page.click('[data-delete=__mine]')
-      await page.click('dialog button.danger')
-      await page.waitForSelector(selector, { state: 'detached' })
-    }
   },
 )
 

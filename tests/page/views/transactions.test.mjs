@@ -181,15 +181,12 @@ testMore(
   },
 )
 
-testMore(
-  "the package's admin describes transactions and producers, and refuses what is not there",
-  { timeout: 120_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site)
-    await fill(page, 1)
-    await leaveOpen(page)
+testMore('a transaction that stays open', { timeout: 240_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'transactions' })
+  await fill(page, 1)
+  await leaveOpen(page)
+
+  await t.test("the package's admin describes transactions and producers, and refuses what is not there", async () => {
     const found = await page.evaluate(async () => {
       const { admin } = /** @type {any} */ (globalThis).tabmq
       const nameOf = (/** @type {Promise<unknown>} */ call) =>
@@ -233,27 +230,24 @@ testMore(
       noTopic: 'UNKNOWN_TOPIC_OR_PARTITION',
       noId: 'TabmqOptionError',
     })
-  },
-)
-
-testMore('a transaction whose coordinator is down is marked as last known', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'transactions' })
-  await fill(page, 1)
-  await leaveOpen(page)
-  await says(page, 'tabmq-table tbody', /checkout\s*Ongoing/)
-  await page.evaluate(async () => {
-    const { cluster } = /** @type {any} */ (globalThis).tabmq
-    for (const { id } of cluster.brokers()) await cluster.kill(id)
   })
-  await says(page, 'tabmq-table tbody', /checkout\s*Ongoing\s*last known, \d+ sec ago/)
-  await until('a new coordinator has it', async () => {
+
+  await t.test('a transaction whose coordinator is down is marked as last known', async () => {
+    await says(page, 'tabmq-table tbody', /checkout\s*Ongoing/)
     await page.evaluate(async () => {
       const { cluster } = /** @type {any} */ (globalThis).tabmq
-      const down = cluster.brokers().filter(({ state }) => state === 'crashed')
-      await Promise.all(down.map(({ id }) => cluster.start(id)))
+      for (const { id } of cluster.brokers()) await cluster.kill(id)
     })
-    return /checkout\s*(Ongoing|PrepareAbort|CompleteAbort)\s*(for|–)/.test(await page.textContent('tabmq-table tbody'))
+    await says(page, 'tabmq-table tbody', /checkout\s*Ongoing\s*last known, \d+ sec ago/)
+    await until('a new coordinator has it', async () => {
+      await page.evaluate(async () => {
+        const { cluster } = /** @type {any} */ (globalThis).tabmq
+        const down = cluster.brokers().filter(({ state }) => state === 'crashed')
+        await Promise.all(down.map(({ id }) => cluster.start(id)))
+      })
+      return /checkout\s*(Ongoing|PrepareAbort|CompleteAbort)\s*(for|–)/.test(
+        await page.textContent('tabmq-table tbody'),
+      )
+    })
   })
 })
