@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import { dirname, join } from 'node:path'
+import { Worker } from 'node:worker_threads'
 import { gunzipSync } from 'node:zlib'
 import { connectKafka, migrate } from '../../../dist/sdk/node.js'
 import { contentsOf } from '../../support/contents.mjs'
@@ -156,6 +157,25 @@ test("a running source's lost commits need consent, and a hole is no old record"
   await to.reset()
   await to.restore(await running.snapshot())
   assert.equal((await contentsOf(to)).topics.orders.configs['retention.ms'], '604800000')
+})
+
+testMore("damage points to salvage even if the copy ends before the broker's report arrives", async (t) => {
+  t.mock.method(console, 'warn', () => {})
+  const [from, to] = [scratch(t), await openOne(t)]
+  const cluster = await openOne(t, { dataDir: from, config: { 'log.segment.bytes': 2000 }, topics: ['orders:1'] })
+  for (const value of ['a', '<lost>', 'c']) await sendTo(cluster.kafka().producer(), 'orders', value.padEnd(1500))
+  await cluster.close()
+  for (const [name, bytes] of filesOf(from))
+    if (name.endsWith('.log') && bytes.includes('<lost>'))
+      fs.writeFileSync(join(from, name), flipped(bytes, bytes.indexOf('<lost>')))
+  const { emit } = Worker.prototype
+  /** @this {Worker} @param {string} name @param {{ type?: string }} [message] */
+  function emitLate(name, message) {
+    if (message?.type !== 'events') return emit.call(this, name, message)
+    return Boolean(setTimeout(() => emit.call(this, name, message), 500))
+  }
+  const onPlan = () => t.mock.method(Worker.prototype, 'emit', emitLate)
+  await assert.rejects(migrate({ from, to, onPlan }), /npx tabmq salvage/)
 })
 
 testMore('damage stops the migration and points to salvage, unless another replica is intact', async (t) => {

@@ -23,6 +23,8 @@ export async function openFolderSource(source, { signal, tell, allowLoss = false
   /** @param {Error} error */
   const fail = (error) => source.checkUnchanged().then(() => temporary.fail(error), temporary.fail)
   async function check() {
+    // A reader meets a hole before its broker's report arrives. A failed step has aborted the signal by now.
+    await new Recovery(cluster, { tell }).eventsReceived().catch(fail)
     await source.checkUnchanged().catch(temporary.fail)
     if (damage.error) temporary.fail(damage.error)
     failed.throwIfAborted()

@@ -31,7 +31,7 @@ export class Recovery {
     const { topics } = await this.#ask((admin) => admin.describeTopics())
     this.#topics = topics.map(({ name }) => name)
     const ends = await this.#offsets('highWatermark')
-    await this.#eventsReceived()
+    await this.eventsReceived()
     return ends
   }
 
@@ -59,7 +59,6 @@ export class Recovery {
   /** The coordinators report damage in their logs while they load them. */
   async loadGroups() {
     await this.#ask((admin) => admin.listGroups())
-    await this.#eventsReceived()
   }
 
   /** They were meant for the cluster's applications, and would slow the copy down. */
@@ -72,7 +71,7 @@ export class Recovery {
    * Waits for the events of all that has happened, which come later than the responses. A broker reports in order, and an
    * invalid request makes it report without changing anything.
    */
-  async #eventsReceived() {
+  async eventsReceived() {
     /** @type {Set<number | null>} */ const reported = new Set()
     const unlisten = this.#cluster.on(
       'event',

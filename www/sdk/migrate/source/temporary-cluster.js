@@ -11,6 +11,9 @@ const CONFIG = {
   'log.retention.check.interval.ms': NEVER_MS,
   'offsets.retention.check.interval.ms': NEVER_MS,
   'auto.leader.rebalance.enable': false,
+  // Kafka's defaults. With the profile `lab`, a short stall would take what may be the only intact replica out of sync.
+  'broker.session.timeout.ms': 9000,
+  'replica.lag.time.max.ms': 30_000,
 }
 /** An empty cluster takes the commits and group configs of any snapshot, whatever its own brokers allowed. */
 const LENIENT = {
