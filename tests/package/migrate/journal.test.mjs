@@ -56,6 +56,14 @@ function interruptedAt(step, phase) {
   return { signal: ending.signal, onProgress }
 }
 
+testMore('queues move without the permission for the transactional id, with a warning', async (t) => {
+  const { target, channel, run, serve } = await sides(t)
+  await channel.assertQueue('moved')
+  target.cluster.injectFault({ api: 'InitProducerId', error: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED', count: 1 })
+  assert.match((await run()).warnings.join(), /Without the permission to Write on TransactionalId/)
+  await (await channelOf(t, await serve())).checkQueue('moved')
+})
+
 test('queues go on where they were, also after interruptions, and a rerun brings back no acked message', async (t) => {
   const { source, target, channel, queues, run, serve, ack } = await sides(t)
   await source.send('jobs', ...numbers(8))

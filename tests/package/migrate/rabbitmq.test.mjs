@@ -38,6 +38,14 @@ testMore('after random changes on both sides, a success means that they are equa
   matchesAfterChanges(t, target, Number(process.env.SEED ?? 1), 25),
 )
 
+testMore('a cluster whose queue server is closed has no transient messages to lose', async (t) => {
+  const from = await open(t, { brokers: 1, config: {} })
+  const queues = await openQueues(from)
+  await queues.api('PUT', '/api/queues/%2F/idle', { durable: true })
+  await queues.close()
+  assert.equal((await migrate({ from, to: amqpUrl, managementUrl, dryRun: true })).canRun, true)
+})
+
 testMore('amqps and an https management API work with a private CA', async (t) => {
   const tls = await certificate(t)
   const { cluster: from, client } = await openSource(t)

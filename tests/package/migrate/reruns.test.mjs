@@ -2,11 +2,34 @@
 import assert from 'node:assert/strict'
 import { migrate } from '../../../dist/sdk/node.js'
 import { until } from '../../support/node.mjs'
-import { test } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 import { configsOf } from '../options/tools.mjs'
 import { EAGER_COMPACTION, side } from './clusters.mjs'
 
 const BEFORE = 'message.timestamp.before.max.ms'
+
+testMore('what a later snapshot lacks is a conflict, and what another source has moved is only named', async (t) => {
+  const [source, other, target] = await Promise.all([side(t), side(t), side(t)])
+  for (const [topic, { create, send, commit }] of Object.entries({ kept: source, dropped: source, other })) {
+    await create(topic)
+    await send(topic, 'a')
+    await commit(`of-${topic}`, topic, 1)
+  }
+  const move = async ({ cluster }, options) =>
+    migrate({ from: await cluster.snapshot(), to: target.cluster, ...options })
+  await move(source)
+  assert.match((await move(other)).warnings.join(), /topic 'dropped', topic 'kept'.*group 'of-kept'/)
+  const drop = ({ admin }) =>
+    Promise.all([admin.deleteTopics({ topics: ['dropped'] }), admin.deleteGroups(['of-kept'])])
+  await drop(source)
+  const { conflicts } = await move(source, { dryRun: true })
+  assert.deepEqual(
+    conflicts.map(({ name }) => name),
+    ['dropped', 'of-kept'],
+  )
+  await drop(target)
+  await move(source)
+})
 
 test('a rerun', async (t) => {
   const config = { 'log.cleaner.backoff.ms': 20, 'log.retention.check.interval.ms': 50 }

@@ -5,7 +5,7 @@ import { asking, closingForMany, planRabbitmq } from '../platform/index.js'
 import { withAdmin } from './admins.js'
 import { joined, noFindings } from './findings.js'
 import { GROUP_TOPICS, planGroups } from './groups/plan.js'
-import { hidesJournal, planJournal } from './journal/index.js'
+import { hidesJournal, mayBeServed, planJournal } from './journal/index.js'
 import { optionsOf } from './options.js'
 import { openSource } from './source/open.js'
 import { planTopics, selectTopics } from './topics/plan.js'
@@ -152,6 +152,7 @@ class Migration {
     let topics = {
       names: new Set(),
       progressId: '',
+      earlier: [],
       replicationFactor: -1,
       translate: async () => [],
       hasCopied: () => false,
@@ -176,7 +177,10 @@ class Migration {
         true,
       )
     else if (options.queues && options.rabbitmq)
-      this.#steps.set('queues', await planRabbitmq({ ...context, target: options.rabbitmq, topics }))
+      this.#steps.set(
+        'queues',
+        await planRabbitmq({ ...context, target: options.rabbitmq, topics, mayBeServed: () => mayBeServed(context) }),
+      )
     else if (options.queues && target) this.#steps.set('queues', await planJournal({ ...context, target, topics }))
     else if (hasJournal) this.#leaveOut('journal', JOURNAL_TOPIC, 'the queues are not selected, and stay behind')
     // Last, so that no consumer finds its offsets while their records are missing.

@@ -6,6 +6,7 @@
  * @typedef {import('../index.js').MissingPermission} MissingPermission
  * @typedef {import('../index.js').MigrationOmission} Omission
  * @typedef {{ topic: string, partition: number, from?: number }} Hole
+ * @typedef {{ id: string, isOwn: boolean, topics: string[] }} EarlierRun `id`: its `progressId`. `isOwn`: it had this source
  * @typedef {import('../kafka/kafka.js').Kafka} Kafka
  */
 
@@ -28,6 +29,7 @@
  * @typedef {Object} MovedTopics
  * @property {Set<string>} names the topics that this migration moves
  * @property {string} progressId begins the names of the groups that hold the progress
+ * @property {EarlierRun[]} earlier
  * @property {number} replicationFactor for a new topic on the target
  * @property {(topic: string, partition: number, offsets: number[]) => Promise<number[]>} translate the target's offsets
  *   of the same records. Only for `run` and `verify`, unless `hasCopied`.

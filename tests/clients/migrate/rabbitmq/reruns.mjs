@@ -36,6 +36,22 @@ export const RERUNS = {
     await assert.rejects(move(BLIND), /emails': was migrated earlier, but the source no longer has it/)
   },
 
+  async 'two sources share a virtual host, and a queue that one has deleted is a conflict only for it'(t, target) {
+    const [one, two] = [await setUp(t, target, 'shared'), await setUp(t, target, 'shared')]
+    for (const [name, { source }] of Object.entries({ kept: one, dropped: one, other: two })) {
+      await source.client.assertQueue(name)
+      await source.client.send('', name, ['one'])
+    }
+    await one.move({ from: await one.source.cluster.snapshot() })
+    assert.match((await two.move()).warnings.join(), /another source or snapshot: .*queue 'dropped'/)
+    await one.source.client.send('', 'kept', ['two'])
+    assert.equal((await one.move()).copied.messages, 1)
+    await one.source.client.deleteQueue('dropped')
+    const { conflicts } = await one.move({ from: await one.source.cluster.snapshot(), dryRun: true })
+    assert.deepEqual(named(conflicts), ['queue dropped'])
+    assert.equal((await two.move()).copied.messages, 0)
+  },
+
   async 'only as many messages may be missing as can have expired'(t, target) {
     const { source, api, move, createVhost } = await setUp(t, target, 'expiry')
     const moved = await createVhost()

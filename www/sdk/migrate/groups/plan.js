@@ -6,6 +6,7 @@ import { mapWithAdmins, withAdmin } from '../admins.js'
 import { joined, noFindings } from '../findings.js'
 import { accessTo } from '../permissions.js'
 import { SourceRecords } from '../source/records.js'
+import { warningsOfOthers } from '../topics/earlier.js'
 import { GroupMove } from './move.js'
 
 export const GROUP_TOPICS = ['__consumer_offsets', '__share_group_state']
@@ -25,7 +26,13 @@ export async function planGroups(context) {
   if (unknown) throw new TabmqOptionError('groups', `the source has no group '${unknown}'`)
   const onTarget = options.groups?.length === 0 ? new Map() : await withAdmin(target, signal, groupKinds)
   // The source may have deleted a group since an earlier run.
-  const moved = [...onTarget.keys()].filter((name) => onTarget.has(`${topics.progressId}.${name}`))
+  const [moved, others] = [true, false].map((isOwn) =>
+    [...onTarget.keys()].filter(
+      (name) =>
+        !inSource.has(name) && topics.earlier.some((run) => run.isOwn === isOwn && onTarget.has(`${run.id}.${name}`)),
+    ),
+  )
+  if (!options.groups && !options.topics) own.warnings.push(...warningsOfOthers('group', others.sort()))
   const selected = (/** @type {string[]} */ known) =>
     [...new Set(options.groups ?? known.filter((name) => !PROGRESS_GROUP.test(name)))].sort()
   const names = selected([...inSource.keys(), ...moved])

@@ -54,11 +54,15 @@ export async function onlyInMemory(context, journal) {
 /** Undefined if a server may be running that can't be asked. @param {import('./queues.js').Context} context */
 async function servedQueues({ source, options: { sourceManagementUrl: url, ca }, signal }) {
   if (url) return /** @type {Listed[]} */ (await listSourceQueues(url, ca, signal))
-  const { queues, isOnlyHere } = /** @type {import('../source/open.js').OpenSource} */ (source)
+  const { queues } = /** @type {import('../source/open.js').OpenSource} */ (source)
   const answer = await queues?.api('GET', '/api/queues').catch(() => undefined)
   if (answer?.status === 200) return /** @type {Listed[]} */ (answer.body)
-  const isServed =
-    (await withAdmin(source.kafka, signal, hasServer)) ??
-    (!isOnlyHere || (queues && !['killed', 'failed', 'closed'].includes(queues.state)))
-  return isServed ? undefined : []
+  return (await mayBeServed({ source, signal })) ? undefined : []
+}
+
+/** False if a running source is known to have no queue server. @param {Pick<import('./queues.js').Context, 'source' | 'signal'>} context */
+export async function mayBeServed({ source, signal }) {
+  const { queues, isOnlyHere } = /** @type {import('../source/open.js').OpenSource} */ (source)
+  const isOpen = !['killed', 'failed', 'closed'].includes(queues?.state ?? 'closed')
+  return (await withAdmin(source.kafka, signal, hasServer)) ?? (!isOnlyHere || isOpen)
 }

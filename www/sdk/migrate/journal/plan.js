@@ -60,7 +60,6 @@ class JournalStep {
     const needed = {
       topics: { [JOURNAL_TOPIC]: ['Read', 'Write', 'DescribeConfigs'] },
       groups: { [copier.id]: ['Read'] },
-      transactionalIds: [copier.id],
     }
     const missing = await missingOn(target, 'kafka', needed, signal)
     const sourceTopicId = await source.topicId(JOURNAL_TOPIC)

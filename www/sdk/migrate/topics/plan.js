@@ -6,6 +6,7 @@ import { RecordCopier } from '../../remote/index.js'
 import { mapWithAdmins, withAdmin } from '../admins.js'
 import { joined, noFindings } from '../findings.js'
 import { missingOn } from '../permissions.js'
+import { earlierRuns, warningsOfOthers } from './earlier.js'
 import { CONFIGS_GROUP } from './replaceable.js'
 import { watchTopics } from './source.js'
 import { TargetTopics } from './target.js'
@@ -75,7 +76,12 @@ export async function planTopics(context, names, hasJournal) {
       name === JOURNAL_TOPIC ? options.queues && !options.rabbitmq : options.topics === undefined
     const isUnplanned = (/** @type {string} */ name) =>
       isSelected(name) && !(name === JOURNAL_TOPIC ? hasJournal : moves.has(name))
-    const conflicts = (await copiedTopics(context, copier.id)).filter(isUnplanned).map((name) => ({
+    const earlier = await earlierRuns(context, copier.id, new Set(names))
+    const [deleted, others] = [true, false].map((isOwn) =>
+      [...new Set(earlier.flatMap((run) => (run.isOwn === isOwn ? run.topics : [])))].filter(isUnplanned).sort(),
+    )
+    const warnings = warningsOfOthers('topic', others)
+    const conflicts = deleted.map((name) => ({
       kind: 'topic',
       name,
       text: 'an earlier run has copied it, and the source has deleted it since. Delete it on the target, or select the others with --topic',
@@ -90,10 +96,11 @@ export async function planTopics(context, names, hasJournal) {
       await move.copy.verify()
     }
     return {
-      ...joined([...found, { ...noFindings(), conflicts, missingPermissions }]),
+      ...joined([...found, { ...noFindings(), conflicts, missingPermissions, warnings }]),
       topics: {
         names: new Set(names),
         progressId: copier.id,
+        earlier,
         replicationFactor: target.replicationFactor,
         hasCopied: (topic, partition, offset) => Boolean(moves.get(topic)?.hasCopied(partition, offset)),
         async translate(topic, partition, offsets) {
@@ -148,22 +155,6 @@ export async function planTopics(context, names, hasJournal) {
     await close()
     throw error
   }
-}
-
-/**
- * The target's topics that earlier runs have copied from this source.
- * @param {{ target: import('../step.js').Kafka, signal: AbortSignal }} context @param {string} groupId of the progress
- */
-function copiedTopics({ target, signal }, groupId) {
-  return withAdmin(target, signal, async (admin) => {
-    // The plan lists this permission if it is needed.
-    const commits = await admin
-      .fetchOffsets({ groupId })
-      .catch((error) => (error.type === 'GROUP_AUTHORIZATION_FAILED' ? [] : Promise.reject(error)))
-    if (commits.length === 0) return []
-    const existing = new Set((await admin.describeTopics()).topics.map(({ name }) => name))
-    return commits.flatMap(({ topic }) => (existing.has(topic) ? topic : [])).sort()
-  })
 }
 
 /**

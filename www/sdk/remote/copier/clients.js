@@ -52,8 +52,17 @@ export class Clients {
   async openFencingProducer() {
     this.signal.throwIfAborted()
     const producer = this.#open(this.#parts.target, this.id)
-    await asking(() => producer.initOwnEpoch())
-    return producer
+    try {
+      await asking(() => producer.initOwnEpoch())
+      return producer
+    } catch (error) {
+      if (error?.type !== 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED') throw error
+      this.signal.throwIfAborted()
+      this.log.warn(
+        `Without the permission to Write on TransactionalId '${this.id}', a suspended earlier run can still write to the target. Make sure that none is left`,
+      )
+      return this.#open(this.#parts.target)
+    }
   }
 
   /** Prepares `target.batches` for appends, and resolves with its producer id. A dry run never calls this. */

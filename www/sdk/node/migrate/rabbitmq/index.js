@@ -29,7 +29,7 @@ const OWN_USERS = new Map([
 ])
 
 /**
- * @typedef {import('../../../migrate/step.js').Context<string>} Context
+ * @typedef {import('../../../migrate/step.js').Context<string> & { mayBeServed: () => Promise<boolean> }} Context
  * @typedef {import('../../../migrate/step.js').Step} Step
  * @typedef {import('./definitions.js').Definitions} Definitions
  */
@@ -149,7 +149,7 @@ class RabbitmqStep {
       const before = await digestOfMemory(api)
       this.#hasMemoryChanged = async () => (await digestOfMemory(api)) !== before
       await addFromMemory(api, definitions, backlog, this.leftOut)
-    } else if (this.#context.source.isLive)
+    } else if (this.#context.source.isLive && (await this.#context.mayBeServed()))
       this.leftOut.push({ kind: 'journal', name: JOURNAL_TOPIC, text: IN_MEMORY, losesMessages: true })
   }
 

@@ -1,38 +1,62 @@
 // Finds the definitions that an earlier run has moved, and that the source has deleted since.
 import { NOT_FOUND } from './connection.js'
+import { nameIn } from './definitions.js'
 import { EXCHANGE, RECORDS } from './names.js'
 import { obstacleTo } from './settings.js'
 
-const ADVICE = `If it is from another source, or you want to keep it, delete only the queue '${RECORDS}' and the exchange '${EXCHANGE}' on the target, so that the next run copies all its messages anew. If you have deleted it on purpose, do so on the target too`
+const ADVICE = `Delete it on the target too. To keep it, delete only the queue '${RECORDS}' and the exchange '${EXCHANGE}' there, so that the next run copies all its messages anew`
 
 /**
- * What the progress keeps of a definition, to find it again. A setting has a path and a tag.
+ * What the progress keeps of a definition, to find it again. A setting has a path and a tag, and a queue has its id in
+ * the journal. `source` is the last one that has moved it.
  * @typedef {{ kind: string, name: string, path?: string, tag?: import('./settings.js').Setting['tag'],
- *   binding?: import('./definitions.js').Binding }} Moved
+ *   binding?: import('./definitions.js').Binding, id?: number, source?: string }} Moved
  */
+
+/**
+ * Gives a source what it has moved under other ids, such as those of its earlier snapshots. A durable queue reveals them.
+ * @param {Map<string, Moved>} moved @param {string} source @param {import('./definitions.js').Queue[]} queues its own
+ */
+export function adopt(moved, source, queues) {
+  const aliases = new Set()
+  for (const { name, id, durable } of queues) {
+    const one = moved.get(`queue ${name}`)
+    if (durable && one?.id === id) aliases.add(one.source)
+  }
+  for (const one of moved.values()) if (aliases.has(one.source)) one.source = source
+}
 
 /**
  * Reports those that the target still has, and forgets the others.
- * @param {Map<string, Moved>} moved @param {Pick<import('./queue.js').Context, 'target' | 'topology'>} context
+ * @param {Map<string, Moved>} moved @param {string} source
+ * @param {Pick<import('./queue.js').Context, 'target' | 'topology' | 'vhost'>} context
  */
-export async function planLeftovers(moved, { target, topology }) {
-  const text = `was migrated earlier, but the source no longer has it. ${ADVICE}`
-  for (const [id, { kind, name, path, tag = 'administrator', binding }] of moved) {
-    if (binding || topology.moved.has(id) || target.settings.has(id)) continue
+export async function planLeftovers(moved, source, { target, topology, vhost }) {
+  const { conflicts, leftOut, warnings } = target.findings
+  const others = []
+  for (const [id, one] of moved) {
+    const { kind, path, tag = 'administrator' } = one
+    if (one.binding || topology.moved.has(id) || target.settings.has(id)) continue
+    const name = path ? one.name : nameIn(vhost, one.name)
     const obstacle = path && obstacleTo(target, tag)
-    if (obstacle) {
+    if (!obstacle && !(await exists(one, { target, topology }))) moved.delete(id)
+    else if (one.source !== source) others.push(`${kind} '${name}'`)
+    else if (obstacle) {
       const text = `was deleted on the source, and may remain on the target. Looking for it ${obstacle}`
-      addOnce(target.findings.leftOut, { kind, name, text, losesMessages: true })
-    } else if (path) {
-      if (await target.api?.get(path)) addOnce(target.findings.conflicts, { kind, name, text })
-      else moved.delete(id)
-    } else {
-      const check = kind === 'queue' ? 'checkQueue' : 'checkExchange'
-      const found = await topology.connection?.attempt((channel) => channel[check](name))
-      if (found?.refusal?.code === NOT_FOUND) moved.delete(id)
-      else topology.conflict(kind, name, text)
-    }
+      addOnce(leftOut, { kind, name, text, losesMessages: true })
+    } else addOnce(conflicts, { kind, name, text: `was migrated earlier, but the source no longer has it. ${ADVICE}` })
   }
+  if (others.length > 0)
+    warnings.push(
+      `The target keeps what was migrated from another source or snapshot: ${others.join(', ')}. Delete there what this source has deleted.`,
+    )
+}
+
+/** @param {Moved} one @param {Pick<import('./queue.js').Context, 'target' | 'topology'>} context */
+async function exists({ kind, name, path }, { target, topology }) {
+  if (path) return Boolean(await target.api?.get(path))
+  const check = kind === 'queue' ? 'checkQueue' : 'checkExchange'
+  return (await topology.connection?.attempt((channel) => channel[check](name)))?.refusal?.code !== NOT_FOUND
 }
 
 /** The progress of each virtual host has all settings. @template {{ kind: string, name: string }} T @param {T[]} findings @param {T} one */

@@ -93,6 +93,14 @@ export class Progress {
     await this.#connection.ask((channel) => channel.assertQueue(RECEIPTS, { arguments: QUEUE_ARGUMENTS }))
   }
 
+  /** Forgets the queues that are gone, and the receipts and temporary bindings of the others. */
+  prune() {
+    for (const [key, state] of this.queues)
+      if (['queue', 'exchange'].some((kind) => this.moved.has(`${kind} ${nameOf(key)}`)))
+        this.queues.set(key, { ...state, bound: undefined, sending: undefined })
+      else this.queues.delete(key)
+  }
+
   /** @param {string} key @param {QueueState} state */
   async save(key, state) {
     this.queues.set(key, state)
@@ -183,9 +191,11 @@ export class Progress {
     const from = entries.findLastIndex(({ isFull }) => isFull)
     if (entries.some(({ version }) => ![1, VERSION].includes(version)) || (from < 0 && entries.length > 0))
       return `the queue '${RECORDS}' has other messages than the complete progress of a migration`
-    for (const { number, isFull, queues, done, moved = {} } of entries.slice(from)) {
+    for (const { version, number, isFull, queues, done, moved = {} } of entries.slice(from)) {
       for (const [key, state] of Object.entries(queues))
         this.queues.set(key, { ...state, repeated: state.repeated ?? Math.max(0, (state.held ?? 0) - state.copied) })
+      for (const key of version === 1 ? Object.keys(queues) : [])
+        this.moved.set(`queue ${nameOf(key)}`, { kind: 'queue', name: nameOf(key), id: parseInt(key) })
       for (const [id, one] of Object.entries(moved)) this.moved.set(id, one)
       for (const digest of done) this.done.add(digest)
       this.#number = number
@@ -202,6 +212,9 @@ export class Progress {
     }
   }
 }
+
+/** @param {string} key the id and the name of a queue or a delayed exchange */
+const nameOf = (key) => key.slice(key.indexOf(' ') + 1)
 
 /** A message that is no record gets the version 0. @param {Buffer} body @returns {Entry} */
 function entryOf(body) {

@@ -106,7 +106,7 @@ export class Topology {
     const { name } = queue
     const found = await this.connection?.attempt((channel) => channel.checkQueue(name))
     this.#queues.set(name, queue)
-    this.moved.set(`queue ${name}`, { kind: 'queue', name })
+    this.moved.set(`queue ${name}`, { kind: 'queue', name, id: queue.id })
     if (found?.refusal && found.refusal.code !== NOT_FOUND) this.conflict('queue', name, found.refusal.text)
     else if (found?.value) this.#compared('queue', name, await this.#declareQueue(queue))
     else await this.#needToDeclare('Queue', name, queue.args.plain['x-dead-letter-exchange'])

@@ -5,12 +5,12 @@
 //    through their own exchange without reaching another queue.
 // 3. The bindings and the policies.
 // 4. The messages that expire or are delayed, which need those to be routed on.
-import { KafkaJSNonRetriableError } from '../../../base/index.js'
+import { JOURNAL_TOPIC, KafkaJSNonRetriableError } from '../../../base/index.js'
 import { pathOf } from './api.js'
 import { receiversIn } from './comparison.js'
 import { countOf, messagesText } from './contents.js'
 import { digestOf, isBuiltIn, nameIn } from './definitions.js'
-import { planLeftovers } from './leftovers.js'
+import { adopt, planLeftovers } from './leftovers.js'
 import { EXCHANGE, NOWHERE, RECEIPTS, RECORDS } from './names.js'
 import { limitsOf, policiesOf, shieldFrom, withoutRefusedKeys } from './policies.js'
 import { Progress } from './progress.js'
@@ -31,6 +31,7 @@ export class VhostMove {
   #name
   #policies
   #shield
+  /** Includes the journal's id, because two clusters may have been given the same one. */ #sourceId = ''
   /** @type {Progress | undefined} */ #progress
   /** @type {(QueueMove | DelayedMove)[]} */ #moves = []
   /** The queues with `x-expires`. @type {Set<string>} */ #expiring = new Set()
@@ -55,7 +56,8 @@ export class VhostMove {
   }
 
   async plan() {
-    const { target, topology, vhost } = this.#context
+    const { source, target, topology, vhost } = this.#context
+    this.#sourceId = `${source.id}.${await source.topicId(JOURNAL_TOPIC)}`
     if (!(await this.#readProgress())) return
     const stored = this.#progress?.queues ?? new Map()
     this.#leftBound = [...stored.values()].flatMap(({ bound }) => bound ?? [])
@@ -65,7 +67,9 @@ export class VhostMove {
     /** @type {Awaited<ReturnType<Topology['planQueue']>>[]} */ const found = []
     for (const queue of queues) found.push(await topology.planQueue(queue))
     await topology.planQueueLimit([RECORDS, RECEIPTS])
-    const earlier = [...(this.#progress?.moved.values() ?? [])].flatMap(({ binding }) => binding ?? [])
+    const earlier = [...(this.#progress?.moved.values() ?? [])].flatMap(
+      (one) => (one.source === this.#sourceId && one.binding) || [],
+    )
     await topology.planBindings(bindings, this.done, this.#leftBound, earlier)
     const { warnings } = target.findings
     const typed = queues.map((queue) => ({ name: queue.name, type: this.#typeOnTarget(queue) }))
@@ -109,7 +113,7 @@ export class VhostMove {
 
   /** Call it when all settings are planned. */
   async planLeftovers() {
-    if (this.#progress) await planLeftovers(this.#progress.moved, this.#context)
+    if (this.#progress) await planLeftovers(this.#progress.moved, this.#sourceId, this.#context)
   }
 
   /** Takes the lock, and undoes what an interrupted run has left. */
@@ -125,8 +129,10 @@ export class VhostMove {
     const progress = (this.#progress ??= new Progress(connection, target.signal))
     await progress.begin()
     await unbind(connection, this.#leftBound)
-    progress.queues = new Map(this.#moves.map(({ key, state }) => [key, { ...state, bound: undefined }]))
-    for (const [id, one] of [...topology.moved, ...target.settings]) if (one) progress.moved.set(id, one)
+    progress.prune()
+    for (const { key, state } of this.#moves) progress.queues.set(key, { ...state, bound: undefined })
+    for (const [id, one] of [...topology.moved, ...target.settings])
+      if (one) progress.moved.set(id, { ...one, source: this.#sourceId })
     await progress.saveAll()
     await connection.ask((channel) => channel.assertExchange(EXCHANGE, 'fanout'))
   }
@@ -159,8 +165,8 @@ export class VhostMove {
   async finish(digests) {
     const { progress } = this.#session
     for (const { key, state } of this.#moves) progress.queues.set(key, { ...state, bound: undefined })
-    for (const [id, { binding }] of progress.moved)
-      if (binding && !this.#context.topology.moved.has(id)) progress.moved.delete(id)
+    for (const [id, { binding, source }] of progress.moved)
+      if (binding && source === this.#sourceId && !this.#context.topology.moved.has(id)) progress.moved.delete(id)
     await progress.deleteReceipts()
     await this.remember([...digests, ...this.#context.topology.digests, ...this.#policies.digests])
   }
@@ -198,9 +204,7 @@ export class VhostMove {
     const text = await this.#progress.read()
     if (text) target.findings.conflicts.push({ kind: 'virtual host', name: this.#name, text })
     this.done = this.#progress.done
-    // Version 1 names the queues only in these keys.
-    for (const name of [...this.#progress.queues.keys()].map((key) => key.slice(key.indexOf(' ') + 1)))
-      this.#progress.moved.set(`queue ${name}`, { kind: 'queue', name })
+    adopt(this.#progress.moved, this.#sourceId, this.#context.vhost.queues)
     return !text
   }
 
