@@ -42,13 +42,15 @@ export const RERUNS = {
       await source.client.assertQueue(name)
       await source.client.send('', name, ['one'])
     }
+    await one.source.api('PUT', 'policies/%2F/old', { pattern: '^kept$', definition: { 'max-length': 9 } })
     await one.move({ from: await one.source.cluster.snapshot() })
     assert.match((await two.move()).warnings.join(), /another source or snapshot: .*queue 'dropped'/)
     await one.source.client.send('', 'kept', ['two'])
     assert.equal((await one.move()).copied.messages, 1)
     await one.source.client.deleteQueue('dropped')
+    await one.source.api('DELETE', 'policies/%2F/old')
     const { conflicts } = await one.move({ from: await one.source.cluster.snapshot(), dryRun: true })
-    assert.deepEqual(named(conflicts), ['queue dropped'])
+    assert.deepEqual(named(conflicts), ['policy old', 'queue dropped'])
     assert.equal((await two.move()).copied.messages, 0)
   },
 

@@ -64,6 +64,7 @@ export class VhostMove {
     const { exchanges, queues, bindings } = await this.#representable()
     await topology.planExchanges(exchanges, this.done)
     const { moved, theirs, operator } = await this.#planPolicies()
+    if (this.#progress) adopt(this.#progress.moved, this.#sourceId, vhost.queues)
     /** @type {Awaited<ReturnType<Topology['planQueue']>>[]} */ const found = []
     for (const queue of queues) found.push(await topology.planQueue(queue))
     await topology.planQueueLimit([RECORDS, RECEIPTS])
@@ -204,7 +205,6 @@ export class VhostMove {
     const text = await this.#progress.read()
     if (text) target.findings.conflicts.push({ kind: 'virtual host', name: this.#name, text })
     this.done = this.#progress.done
-    adopt(this.#progress.moved, this.#sourceId, this.#context.vhost.queues)
     return !text
   }
 
@@ -326,7 +326,8 @@ export class VhostMove {
     target.settings.delete(pathOf('policies', this.#name, EXCHANGE))
     // Version 1 of the progress has only digests.
     for (const { kind, name, path, body, tag } of existing.map((policy) => policySetting(vhost, this.#name, policy)))
-      if (this.done.has(digestOf(path, body))) this.#progress?.moved.set(path, { kind, name, path, tag })
+      if (this.done.has(digestOf(path, body)) && !this.#progress?.moved.has(path))
+        this.#progress?.moved.set(path, { kind, name, path, tag })
     return { moved, theirs: existing.filter(({ name }) => !moved.has(name)), operator }
   }
 
