@@ -1,11 +1,13 @@
 // The examples, as their readers run them: installed with the packed package, which is in dist/ beside them.
-// Takes minutes: each example installs its packages.
+// Takes minutes: it installs the examples' packages.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { copyFile, cp, mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { copyFile, cp, mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { defer, fromRoot } from '../support/node.mjs'
+import { after } from 'node:test'
+import { fromRoot } from '../support/root.mjs'
 import { testMore } from '../support/tiers.mjs'
 
 /** How long one command may take, in ms. */
@@ -19,7 +21,12 @@ function run(cwd, command) {
   return new Promise((resolve, reject) => {
     const child = spawn(command, {
       cwd,
-      env: { ...process.env, PATH: `${join(cwd, 'venv/bin')}:${process.env.PATH}`, NO_COLOR: '1' },
+      env: {
+        ...process.env,
+        PATH: `${join(cwd, '.python/bin')}:${process.env.PATH}`,
+        PYTHONPATH: join(cwd, '.python'),
+        NO_COLOR: '1',
+      },
       shell: true,
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -41,31 +48,40 @@ function run(cwd, command) {
 }
 
 const NPM = 'npm install --no-audit --no-fund --prefer-offline --fetch-retries=1 --fetch-retry-mintimeout=1000'
-const PIP = 'pip install --quiet --disable-pip-version-check --no-compile --retries 1 -r requirements.txt'
+/** The examples share pip, but each has its own Python packages. */
+const VENV = 'test -x ../venv/bin/pip || python3 -m venv ../venv'
+const PIP =
+  '../venv/bin/pip install --target .python --quiet --disable-pip-version-check --no-compile --retries 1 -r requirements.txt'
 
+const folder = await mkdtemp(join(tmpdir(), 'tabmq-examples-'))
+after(() => rm(folder, { recursive: true, maxRetries: 10, retryDelay: 100 }))
+await mkdir(join(folder, 'dist'))
+await copyFile(fromRoot('dist/tabmq.tgz'), join(folder, 'dist/tabmq.tgz'))
+let lastModules = ''
+
+// Examples with the same runner are neighbours.
 for (const { name, installs, runs, passed } of [
   { name: 'vitest', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
-  { name: 'jest', installs: [NPM], runs: 'npm test', passed: /Tests: +1 passed/ },
   { name: 'nestjs', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
-  { name: 'pytest', installs: [NPM, 'python3 -m venv venv', PIP], runs: 'pytest', passed: /2 passed/ },
   { name: 'vitest-amqplib', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
-  { name: 'pytest-pika', installs: [NPM, 'python3 -m venv venv', PIP], runs: 'pytest', passed: /1 passed/ },
+  { name: 'pytest', installs: [NPM, VENV, PIP], runs: 'pytest', passed: /2 passed/ },
+  { name: 'pytest-pika', installs: [NPM, VENV, PIP], runs: 'pytest', passed: /1 passed/ },
+  { name: 'jest', installs: [NPM], runs: 'npm test', passed: /Tests: +1 passed/ },
 ])
   testMore(`examples/${name} passes its test`, async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), 'tabmq-examples-'))
-    defer(t, () => rm(folder, { recursive: true, maxRetries: 10, retryDelay: 100 }))
     const example = join(folder, 'examples', name)
     await cp(fromRoot(`examples/${name}`), example, {
       recursive: true,
       filter: (path) => !/node_modules|venv/.test(path.slice(fromRoot('').length)),
     })
-    await mkdir(join(folder, 'dist'))
-    await copyFile(fromRoot('dist/tabmq.tgz'), join(folder, 'dist/tabmq.tgz'))
+    // npm then removes what this example does not list, and adds only what is missing.
+    const modules = join(example, 'node_modules')
+    if (existsSync(lastModules)) await rename(lastModules, modules)
+    lastModules = modules
     for (const command of installs) {
       const { code, output } = await run(example, command)
       if (code === 0) continue
-      if (command.startsWith('python3'))
-        return t.skip(`not installed: Python with venv (${output.trim().split('\n').at(-1)})`)
+      if (command === VENV) return t.skip(`not installed: Python with venv (${output.trim().split('\n').at(-1)})`)
       const [reason] = UNREACHABLE.exec(output) ?? []
       if (reason) return t.skip(`${command.split(' ')[0]} can't reach its registry: ${reason}`)
       assert.fail(output)

@@ -34,6 +34,17 @@ async function appAndRepository(t) {
   return { app, url: `git+${await repositoryIn(folder)}` }
 }
 
+/** Commits a package.json without the build's tools, which npm would install before the build looks for Rust. */
+async function dropTools(url) {
+  const repository = url.replace('git+file://', '')
+  const cwd = await mkdtemp(`${repository}-`)
+  const manifest = JSON.parse(await readFile(fromRoot('package.json'), 'utf8'))
+  await writeFile(join(cwd, 'package.json'), JSON.stringify({ ...manifest, devDependencies: {} }))
+  const git = ['--git-dir', repository, '--work-tree', cwd, '-c', 'user.name=test', '-c', 'user.email=']
+  await run('git', [...git, 'add', 'package.json', 'package-lock.json'], { cwd })
+  await run('git', [...git, 'commit', '--quiet', '--no-gpg-sign', '--message', 'Without tools'], { cwd })
+}
+
 /** What `make build` has compiled from the same sources. It is dated a day later, or Cargo would take npm's clone for newer. */
 async function copyOfCompiled(copy) {
   const target = resolve(fromRoot(''), process.env.CARGO_TARGET_DIR ?? 'target')
@@ -70,6 +81,7 @@ testMore('an install from a git URL has the files of the tarball, and they produ
 
 testMore('without Rust the install fails with a sentence that says what to do', async (t) => {
   const { app, url } = await appAndRepository(t)
+  await dropTools(url)
   // What the shell does for a command that it can't find. Cargo may be in one folder with Node, so no folder leaves the PATH.
   const commands = join(app, 'commands')
   await mkdir(commands)

@@ -5,7 +5,8 @@ import { killerOf } from '../../support/processes.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import { numbers, openTab, startShopSite } from './tools.mjs'
 
-const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 3)
+/** The second kill hits a server that has recovered from one. */
+const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 2)
 
 for (const engine of ENGINES)
   testMore(

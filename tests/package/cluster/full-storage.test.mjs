@@ -1,18 +1,18 @@
 // A browser whose quota is reached: what frees space always works, reading goes on, and producing resumes by itself.
+// Takes minutes: it fills the quota three times.
 import assert from 'node:assert/strict'
+import { cp } from 'node:fs/promises'
 import { openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
-import { goTo, openPage, picture, says } from '../../support/page.mjs'
+import { goTo, openPage, picture, ready, says } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 const QUOTA = 120_000_000
 
 /**
- * A second visit to a cluster, with a quota that is nearly used up: it has a topic `old` of some records, an empty one `new`, and
- * the reserve. Chromium counts files that were made within the last 30 s only after a restart; and it asks for the quota again only
- * when what it last heard is used up, so the quota is set before anything is opened.
+ * Leaves a profile whose quota is nearly used up: its cluster has a topic `old` of some records, an empty one `new`, and the reserve.
  * @param {import('node:test').TestContext} t
  */
-async function secondVisit(t) {
+async function firstVisit(t) {
   const site = await startSite(t)
   const profile = await temporaryProfile(t)
   const first = await openWholeChromium(t, { profile })
@@ -28,6 +28,17 @@ async function secondVisit(t) {
   })
   await until('the reserve is there', () => reserved(page, 6))
   await first.close()
+  return { site, stored: profile }
+}
+
+/**
+ * Opens a copy of the first visit's profile. Chromium counts files that were made within the last 30 s only after a restart; and it
+ * asks for the quota again only when what it last heard is used up, so the quota is set before anything is opened.
+ * @param {import('node:test').TestContext} t @param {Awaited<ReturnType<typeof firstVisit>>} visit
+ */
+async function secondVisit(t, { site, stored }) {
+  const profile = await temporaryProfile(t)
+  await cp(stored, profile, { recursive: true, preserveTimestamps: true })
   const browser = await openWholeChromium(t, { profile })
   return { site, browser, ...(await limited(browser, site)) }
 }
@@ -107,81 +118,6 @@ const deleteOld = (page) =>
     return performance.now() - began
   })
 
-testMore(
-  'with the quota reached by produce a new group reads, a topic is deleted, and producing goes on by itself',
-  { timeout: 480_000 },
-  async (t) => {
-    const { page } = await secondVisit(t)
-    await openCluster(page)
-    await produceUntilFull(page)
-    const read = await page.evaluate(async () => {
-      const { cluster } = /** @type {any} */ (globalThis)
-      // A group that nobody knew before: its state is written while storage is full.
-      const consumer = cluster.kafka().consumer({ groupId: 'late' })
-      await consumer.subscribe({ topics: ['old'], fromBeginning: true })
-      let count = 0
-      const all = new Promise((resolve) => {
-        consumer.run({
-          eachMessage: async () => {
-            if (++count === 20) resolve(undefined)
-          },
-        })
-      })
-      await all
-      await consumer.disconnect()
-      const [{ partitions }] = await cluster
-        .kafka()
-        .admin()
-        .fetchOffsets({ groupId: 'late', topics: ['old'] })
-      return partitions[0].offset
-    })
-    assert.equal(read, '20', 'a new group reads, and its offsets are committed')
-    const took = await deleteOld(page)
-    t.diagnostic(`deleted in ${Math.round(took)} ms`)
-    const { acked } = await page.evaluate(() => /** @type {any} */ (globalThis).state)
-    await until(
-      'producing goes on',
-      () => page.evaluate((acked) => /** @type {any} */ (globalThis).state.acked > acked + 3, acked),
-      { timeoutMs: 60_000 },
-    )
-    await page.evaluate(() => Object.assign(globalThis, { enough: true }))
-    assert.equal(await page.evaluate(() => /** @type {any} */ (globalThis).state.failed), '')
-  },
-)
-
-testMore(
-  'when the rest of the site has used up the quota, offsets and metadata are still written, and a topic is deleted',
-  { timeout: 480_000 },
-  async (t) => {
-    const { page } = await secondVisit(t)
-    await openCluster(page)
-    await fillUp(page)
-    const committed = await page.evaluate(async () => {
-      const { admin } = /** @type {any} */ (globalThis)
-      for (let offset = 1; offset <= 20; offset++)
-        await admin.setOffsets({
-          groupId: 'someone',
-          topic: 'old',
-          partitions: [{ partition: 0, offset: String(offset) }],
-        })
-      await admin.createTopics({ topics: [{ topic: 'late', numPartitions: 3, replicationFactor: 3 }] })
-      const [{ partitions }] = await admin.fetchOffsets({ groupId: 'someone', topics: ['old'] })
-      return {
-        offset: partitions[0].offset,
-        topics: (await admin.listTopics()).filter((name) => !name.startsWith('_')),
-      }
-    })
-    assert.deepEqual([committed.offset, committed.topics.sort()], ['20', ['late', 'new', 'old']])
-    assert.ok(await isFull(page))
-    await deleteOld(page)
-    await until('there is room', async () => !(await isFull(page)), { timeoutMs: 60_000 })
-    await page.evaluate(() =>
-      /** @type {any} */ (globalThis).producer.send({ topic: 'new', messages: [{ value: 'x' }] }),
-    )
-    await until('the reserve is there again', () => reserved(page, 6))
-  },
-)
-
 /** True when the brokers have set aside so many files. */
 const reserved = (page, count) =>
   page.evaluate(async (count) => {
@@ -192,56 +128,6 @@ const reserved = (page, count) =>
     for await (const file of folder?.values() ?? []) found += (await file.getFile()).size > 0 ? 1 : 0
     return found === count
   }, count)
-
-testMore(
-  'a cluster opens with the quota reached, reads, exports and deletes, and its page says on every view what to do',
-  { timeout: 480_000 },
-  async (t) => {
-    const { site, page, own, browser } = await secondVisit(t)
-    await openCluster(page)
-    await produceUntilFull(page)
-    const name = await page.evaluate(() => /** @type {any} */ (globalThis).cluster.name)
-    await page.close()
-    await fillUp(own)
-    const again = await browser.open(`${site.url}/?demo=off&lang=en&name=${name}`)
-    await again.waitForSelector('body[data-ready]')
-    for (const view of ['network', 'topics', 'produce', 'groups', 'records', 'charts', 'share', 'code']) {
-      await again.goto(`${site.url}/?demo=off&lang=en&name=${name}#/${view}`)
-      await again.waitForSelector('[data-full]')
-    }
-    for (const lang of ['en', 'ko']) {
-      for (const view of ['network', 'produce']) {
-        await again.goto(`${site.url}/?demo=off&lang=${lang}&name=${name}#/${view}`)
-        await again.reload()
-        await again.waitForSelector('[data-full]')
-        await picture(again, `full-${view}-${lang}.png`)
-      }
-    }
-    await again.selectOption('select[name=lang]', 'en')
-    await again.selectOption('[data-form=produce] [name=topic]', 'old')
-    await again.click('[data-form=produce] button.primary')
-    const why = /old-0: KAFKA_STORAGE_ERROR\. The leader, broker \d, can't write to its storage/
-    await says(again, 'tabmq-by-hand [data-waiting]', why)
-    await again.click('tabmq-by-hand [data-do=give-up]')
-    await again.fill('[data-form=generator] [name=topic]', 'old')
-    await again.click('[data-form=generator] button.primary')
-    await says(again, '[data-generator] [data-waiting]', why)
-    await again.click('[data-generator] [data-do=stop]')
-    const bytes = await again.evaluate(async () => {
-      const { cluster } = /** @type {any} */ (globalThis).tabmq
-      const files = Object.entries(await cluster.exportTopic('old')).filter(([name]) => name.endsWith('.log'))
-      return files.reduce((sum, [, file]) => sum + (file.size ?? file.byteLength), 0)
-    })
-    assert.ok(bytes > 20 * 900_000, `the whole topic is exported, not ${bytes} bytes`)
-    await again.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.deleteTopics({ topics: ['old'] }))
-    await until('the banner goes', async () => (await again.locator('[data-full]').count()) === 0, {
-      timeoutMs: 60_000,
-    })
-    await again.evaluate(() =>
-      /** @type {any} */ (globalThis).tabmq.kafka.producer().send({ topic: 'new', messages: [{ value: 'x' }] }),
-    )
-  },
-)
 
 test(
   'a cluster whose site data is cleared says so: it closes, and everything that waits is rejected',
@@ -275,31 +161,148 @@ test(
   },
 )
 
-testMore(
-  'a generator that met the quota goes on when a topic is deleted on the page, which says that there is room again',
-  { timeout: 480_000 },
-  async (t) => {
-    const { site, page: blank, browser } = await secondVisit(t)
-    const page = await openPage(browser, site, { query: 'demo=off&lang=en&name=test', view: 'produce' })
-    // The generator's text compresses so well that it would need minutes.
-    await fillUp(blank)
-    for (const [name, value] of [
-      ['topic', 'new'],
-      ['rate', '20000'],
-      ['size', '2000'],
-    ])
-      await page.fill(`[data-form=generator] [name=${name}]`, value)
-    await page.click('[data-form=generator] button.primary')
-    await says(page, '[data-generator] [data-waiting]', /new-0: KAFKA_STORAGE_ERROR/, { timeoutMs: 120_000 })
-    await page.waitForSelector('[data-full]')
-    const acked = async () => Number((await page.textContent('[data-figure=acked]')).replace(/,/g, ''))
-    const before = await acked()
-    await page.click('[data-full] [data-do=delete]')
-    await page.click('[data-delete=old]')
-    await page.click('dialog button.danger')
-    await says(page, '.toasts', /There is room again/, { timeoutMs: 60_000 })
-    await goTo(page, 'produce')
-    await until('the generator goes on', async () => (await acked()) > before + 1000, { timeoutMs: 60_000 })
-    assert.match(await page.textContent('[data-generator] .state'), /running/)
-  },
-)
+testMore('a small quota', async (t) => {
+  const visit = await firstVisit(t)
+
+  await t.test(
+    'with the quota reached by produce a new group reads, a topic is deleted, and producing goes on by itself',
+    { timeout: 480_000 },
+    async (t) => {
+      const { page } = await secondVisit(t, visit)
+      await openCluster(page)
+      await produceUntilFull(page)
+      const read = await page.evaluate(async () => {
+        const { cluster } = /** @type {any} */ (globalThis)
+        // A group that nobody knew before: its state is written while storage is full.
+        const consumer = cluster.kafka().consumer({ groupId: 'late' })
+        await consumer.subscribe({ topics: ['old'], fromBeginning: true })
+        let count = 0
+        const all = new Promise((resolve) => {
+          consumer.run({
+            eachMessage: async () => {
+              if (++count === 20) resolve(undefined)
+            },
+          })
+        })
+        await all
+        await consumer.disconnect()
+        const [{ partitions }] = await cluster
+          .kafka()
+          .admin()
+          .fetchOffsets({ groupId: 'late', topics: ['old'] })
+        return partitions[0].offset
+      })
+      assert.equal(read, '20', 'a new group reads, and its offsets are committed')
+      const took = await deleteOld(page)
+      t.diagnostic(`deleted in ${Math.round(took)} ms`)
+      const { acked } = await page.evaluate(() => /** @type {any} */ (globalThis).state)
+      await until(
+        'producing goes on',
+        () => page.evaluate((acked) => /** @type {any} */ (globalThis).state.acked > acked + 3, acked),
+        { timeoutMs: 60_000 },
+      )
+      await page.evaluate(() => Object.assign(globalThis, { enough: true }))
+      assert.equal(await page.evaluate(() => /** @type {any} */ (globalThis).state.failed), '')
+    },
+  )
+
+  await t.test(
+    'when the rest of the site has used it up, offsets and metadata are still written, and a generator goes on after a deletion',
+    { timeout: 480_000 },
+    async (t) => {
+      const { site, page: blank, browser } = await secondVisit(t, visit)
+      const page = await openPage(browser, site, { query: 'demo=off&lang=en&name=test', view: 'produce' })
+      await page.evaluate(() => void (globalThis.cluster = globalThis.tabmq.cluster))
+      await fillUp(blank)
+      const committed = await page.evaluate(async () => {
+        const { admin } = /** @type {any} */ (globalThis).tabmq
+        for (let offset = 1; offset <= 20; offset++)
+          await admin.setOffsets({
+            groupId: 'someone',
+            topic: 'old',
+            partitions: [{ partition: 0, offset: String(offset) }],
+          })
+        await admin.createTopics({ topics: [{ topic: 'late', numPartitions: 3, replicationFactor: 3 }] })
+        const [{ partitions }] = await admin.fetchOffsets({ groupId: 'someone', topics: ['old'] })
+        return {
+          offset: partitions[0].offset,
+          topics: (await admin.listTopics()).filter((name) => !name.startsWith('_')),
+        }
+      })
+      assert.deepEqual([committed.offset, committed.topics.sort()], ['20', ['late', 'new', 'old']])
+      assert.ok(await isFull(page))
+
+      for (const [name, value] of [
+        ['topic', 'new'],
+        ['rate', '20000'],
+        ['size', '2000'],
+      ])
+        await page.fill(`[data-form=generator] [name=${name}]`, value)
+      await page.click('[data-form=generator] button.primary')
+      await says(page, '[data-generator] [data-waiting]', /new-0: KAFKA_STORAGE_ERROR/, { timeoutMs: 120_000 })
+      await page.waitForSelector('[data-full]')
+      const acked = async () => Number((await page.textContent('[data-figure=acked]')).replace(/,/g, ''))
+      const before = await acked()
+      await page.click('[data-full] [data-do=delete]')
+      await page.click('[data-delete=old]')
+      await page.click('dialog button.danger')
+      await says(page, '.toasts', /There is room again/, { timeoutMs: 60_000 })
+      await goTo(page, 'produce')
+      await until('the generator goes on', async () => (await acked()) > before + 1000, { timeoutMs: 60_000 })
+      assert.match(await page.textContent('[data-generator] .state'), /running/)
+      await page.click('[data-generator] [data-do=stop]')
+      await until('there is room', async () => !(await isFull(page)))
+      await until('the reserve is there again', () => reserved(page, 6))
+    },
+  )
+
+  await t.test(
+    'a cluster opens with the quota reached, reads, exports and deletes, and its page says on every view what to do',
+    { timeout: 480_000 },
+    async (t) => {
+      const { site, page, own, browser } = await secondVisit(t, visit)
+      await openCluster(page)
+      await produceUntilFull(page)
+      const name = await page.evaluate(() => /** @type {any} */ (globalThis).cluster.name)
+      await page.close()
+      await fillUp(own)
+      const again = await browser.open(`${site.url}/?demo=off&lang=en&name=${name}`)
+      await again.waitForSelector('body[data-ready]')
+      for (const view of ['network', 'topics', 'produce', 'groups', 'records', 'charts', 'share', 'code']) {
+        await again.goto(`${site.url}/?demo=off&lang=en&name=${name}#/${view}`)
+        await again.waitForSelector('[data-full]')
+      }
+      for (const lang of ['en', 'ko']) {
+        for (const view of ['network', 'produce']) {
+          await again.goto(`${site.url}/?demo=off&lang=${lang}&name=${name}#/${view}`)
+          await ready(again)
+          await again.waitForSelector('[data-full]')
+          await picture(again, `full-${view}-${lang}.png`)
+        }
+      }
+      await again.selectOption('select[name=lang]', 'en')
+      await again.selectOption('[data-form=produce] [name=topic]', 'old')
+      await again.click('[data-form=produce] button.primary')
+      const why = /old-0: KAFKA_STORAGE_ERROR\. The leader, broker \d, can't write to its storage/
+      await says(again, 'tabmq-by-hand [data-waiting]', why)
+      await again.click('tabmq-by-hand [data-do=give-up]')
+      await again.fill('[data-form=generator] [name=topic]', 'old')
+      await again.click('[data-form=generator] button.primary')
+      await says(again, '[data-generator] [data-waiting]', why)
+      await again.click('[data-generator] [data-do=stop]')
+      const bytes = await again.evaluate(async () => {
+        const { cluster } = /** @type {any} */ (globalThis).tabmq
+        const files = Object.entries(await cluster.exportTopic('old')).filter(([name]) => name.endsWith('.log'))
+        return files.reduce((sum, [, file]) => sum + (file.size ?? file.byteLength), 0)
+      })
+      assert.ok(bytes > 20 * 900_000, `the whole topic is exported, not ${bytes} bytes`)
+      await again.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.deleteTopics({ topics: ['old'] }))
+      await until('the banner goes', async () => (await again.locator('[data-full]').count()) === 0, {
+        timeoutMs: 60_000,
+      })
+      await again.evaluate(() =>
+        /** @type {any} */ (globalThis).tabmq.kafka.producer().send({ topic: 'new', messages: [{ value: 'x' }] }),
+      )
+    },
+  )
+})

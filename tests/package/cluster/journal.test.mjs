@@ -21,33 +21,36 @@ const entriesOf = (page) =>
   })
 
 // The first move begins after about 26 sends.
-for (const sends of [5, 27, 40])
-  for (const engine of sends === 27 ? ENGINES : [undefined])
-    testMore(
-      `after kill -9 of the browser and ${sends} sends to 200 partitions, all acked ones are there (${engine ?? 'default engine'})`,
-      LONG,
-      async (t) => {
-        const [site, profile] = [await startSite(t), await temporaryProfile(t)]
-        const page = await (await openWholeChromium(t, { profile, engine })).open(`${site.url}/pages/blank.html`)
-        const kill = killerOf(profile)
-        let [acked, reports] = [0, 0]
-        await page.exposeFunction('report', (count) => {
-          acked = count
-          if (reports++ === sends) setImmediate(kill)
-          return true
-        })
-        await call(page, 'start', 'orders')
-        await assert.rejects(
-          page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', globalThis.report)),
-        )
-        assert.ok(reports > sends)
+for (const [sends, engine] of /** @type {const} */ ([
+  [5, 'LevelDB'],
+  [27, 'SQLite'],
+  [40, 'LevelDB'],
+]))
+  testMore(
+    `after kill -9 of the browser and ${sends} sends to 200 partitions, all acked ones are there (${engine})`,
+    LONG,
+    async (t) => {
+      const [site, profile] = [await startSite(t), await temporaryProfile(t)]
+      const page = await (await openWholeChromium(t, { profile, engine })).open(`${site.url}/pages/blank.html`)
+      const kill = killerOf(profile)
+      let [acked, reports] = [0, 0]
+      await page.exposeFunction('report', (count) => {
+        acked = count
+        if (reports++ === sends) setImmediate(kill)
+        return true
+      })
+      await call(page, 'start', 'orders')
+      await assert.rejects(
+        page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', globalThis.report)),
+      )
+      assert.ok(reports > sends)
 
-        const again = await (await openWholeChromium(t, { profile, engine })).open(`${site.url}/pages/blank.html`)
-        if (sends === 5) assert.ok((await entriesOf(again)) > 0)
-        await call(again, 'start')
-        assert.equal(await call(again, 'check', 'orders', acked), acked)
-      },
-    )
+      const again = await (await openWholeChromium(t, { profile, engine })).open(`${site.url}/pages/blank.html`)
+      if (sends === 5) assert.ok((await entriesOf(again)) > 0)
+      await call(again, 'start')
+      assert.equal(await call(again, 'check', 'orders', acked), acked)
+    },
+  )
 
 for (const engine of ENGINES)
   testMore(

@@ -89,8 +89,9 @@ testMore('a flipped bit or a cut gives the same cluster, or a refusal that chang
     zipSync({ ...files, [path]: damage(files[path]) }, { level: 0 })
   const damaged = [
     flipped(file, Buffer.from(file).indexOf('"0": 1') + 5, 1),
-    ...times(150, () => flipped(file)),
-    ...times(20, () => file.subarray(0, pick(file.length))),
+    // archive.test.mjs tries every bit and every cut of a .zip.
+    ...times(40, () => flipped(file)),
+    ...times(4, () => file.subarray(0, pick(file.length))),
     // No checksum of Kafka's covers the first 17 bytes of a batch.
     ...times(60, () => repacked((log) => flipped(log, pick(24)))),
     ...times(20, () => repacked((log) => log.subarray(0, pick(log.length)))),
@@ -108,7 +109,7 @@ testMore('a flipped bit or a cut gives the same cluster, or a refusal that chang
     assert.deepEqual(await contentsOf(cluster), error ? NOTHING : before, `file ${index}`)
     if (!error) await cluster.reset()
   }
-  assert.ok(refusals > 150 && refusals < damaged.length, `${refusals} were refused`)
+  assert.ok(refusals > 0.6 * damaged.length && refusals < damaged.length, `${refusals} were refused`)
 })
 
 testMore('a file that lacks a part, or differs from its manifest, is refused, also in version 2', async (t) => {

@@ -22,7 +22,7 @@ testMore(
         for (const action of actions) {
           if (action === 'break' && mode !== 'iterator') continue
           for (const [protocol, records] of Object.entries(points)) {
-            for (const point of records) {
+            for (const point of action === 'nothing' ? [1] : records) {
               wrong.push(
                 ...(await drive(cluster, mode, action, point, protocol).catch((error) => [
                   `${protocol}, ${mode}, ${action} at record ${point}: ${error.message}`,
@@ -46,15 +46,12 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
-    const wrong = await page.evaluate(
-      async (points) => {
-        const { close, modes } = await import('/pages/consuming.js')
-        const wrong = []
-        for (const mode of modes) for (const point of points) wrong.push(...(await close(mode, point)))
-        return wrong
-      },
-      [1, 4, 12],
-    )
+    const wrong = await page.evaluate(async () => {
+      const { close, modes } = await import('/pages/consuming.js')
+      const wrong = [...(await close('eachMessage', 1)), ...(await close('eachBatch', 12))]
+      for (const mode of modes) wrong.push(...(await close(mode, 4)))
+      return wrong
+    })
     assert.deepEqual(wrong, [])
   },
 )

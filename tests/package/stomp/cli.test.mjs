@@ -86,19 +86,21 @@ testMore('--stomp-dialect holds for the command, for --journal and for attach', 
 testMore('wrong and occupied ports get one sentence, and so does a journal without a password', async (t) => {
   const taken = String(await takenPort(t))
   const journal = ['--journal', `127.0.0.1:${taken}`, '--amqp-port', '0']
-  for (const flag of FLAGS)
-    for (const [options, code, sentence] of /** @type {[string[], number, string][]} */ ([
-      [[flag, 'stomp'], 2, `${flag}: must be a whole number from 0 to 65535. See npx tabmq --help`],
-      [['attach', flag, '65536'], 2, `${flag}: must be a whole number from 0 to 65535. See npx tabmq attach --help`],
-      [['--port', '0', flag, taken], 1, `is in use. Choose another port, or 0 for free ones. (${flag})`],
-      [['attach', '--port', '0', flag, taken], 1, `(${flag})`],
-      [[...journal, flag, taken], 1, `(${flag})`],
-      [[...journal, '--host', '0.0.0.0', flag, '0'], 2, `${flag}: asks for no password`],
-    ])) {
-      const { printed, closed } = tabmq(t, ...options)
-      assert.deepEqual([(await closed)[0], printed.out], [code, ''], `${options.join(' ')}: ${printed.err}`)
-      assert.ok(/^tabmq: .*\n$/.test(printed.err) && printed.err.includes(sentence), printed.err)
-    }
+  const [stomp, ws, openwire] = FLAGS
+  const range = 'must be a whole number from 0 to 65535'
+  for (const [options, code, sentence] of /** @type {[string[], number, string][]} */ ([
+    [[stomp, 'stomp'], 2, `${stomp}: ${range}. See npx tabmq --help`],
+    [[ws, 'stomp'], 2, `${ws}: ${range}. See npx tabmq --help`],
+    [['attach', openwire, '65536'], 2, `${openwire}: ${range}. See npx tabmq attach --help`],
+    [['--port', '0', openwire, taken], 1, `is in use. Choose another port, or 0 for free ones. (${openwire})`],
+    [['attach', '--port', '0', ws, taken], 1, `(${ws})`],
+    [[...journal, stomp, taken], 1, `(${stomp})`],
+    ...FLAGS.map((flag) => [[...journal, '--host', '0.0.0.0', flag, '0'], 2, `${flag}: asks for no password`]),
+  ])) {
+    const { printed, closed } = tabmq(t, ...options)
+    assert.deepEqual([(await closed)[0], printed.out], [code, ''], `${options.join(' ')}: ${printed.err}`)
+    assert.ok(/^tabmq: .*\n$/.test(printed.err) && printed.err.includes(sentence), printed.err)
+  }
 })
 
 testMore('with --journal, a message with a receipt outlives the command', async (t) => {

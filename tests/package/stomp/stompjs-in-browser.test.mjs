@@ -24,9 +24,11 @@ for (const [name, openBrowser] of Object.entries(BROWSERS))
         errors: [],
       })
     })
-    await t.test("it speaks RabbitMQ's dialect", async () => {
-      assert.deepEqual(await run('inRabbitMqsDialect'), { ...EXCHANGED, routed: ['hello'] })
-    })
+    // Both dialects use the same features of a browser.
+    if (name === 'Chromium')
+      await t.test("it speaks RabbitMQ's dialect", async () => {
+        assert.deepEqual(await run('inRabbitMqsDialect'), { ...EXCHANGED, routed: ['hello'] })
+      })
     await t.test('it reaches a cluster in Node through the WebSocket port', async (t) => {
       const { stompWsUrl } = await (await open(t, ONE_BROKER)).listen({ stompWsPort: 0 })
       assert.deepEqual(await run('throughPort', { url: stompWsUrl }), { ...EXCHANGED, protocol: 'v12.stomp' })

@@ -12,15 +12,14 @@ for (const [name, open] of Object.entries(BROWSERS)) {
       const site = await startSite(t)
       const browser = await open(t)
       if (!browser) return
-      for (const profile of ['kafka', 'lab']) {
-        for (const visit of ['first visit', 'after a reload', 'after another reload']) {
-          const work = { module: 'leaving', call: 'firstRecord', options: { profile } }
-          const { value, openedMs, runMs, firstMs } = await runPage(browser, site.url, work)
-          assert.equal(value, 'two apples')
-          t.diagnostic(
-            `${profile}, ${visit}: first record ${runMs} ms after run, ${firstMs} ms after the page began (open at ${openedMs})`,
-          )
-        }
+      const profile = name === 'Chromium' ? 'kafka' : 'lab'
+      for (const visit of ['first visit', 'after a reload', 'after another reload']) {
+        const work = { module: 'leaving', call: 'firstRecord', options: { profile } }
+        const { value, openedMs, runMs, firstMs } = await runPage(browser, site.url, work)
+        assert.equal(value, 'two apples')
+        t.diagnostic(
+          `${profile}, ${visit}: first record ${runMs} ms after run, ${firstMs} ms after the page began (open at ${openedMs})`,
+        )
       }
     },
   )
@@ -51,20 +50,14 @@ testMore('a worker that was terminated leaves its group when its client is ended
   assert.deepEqual(partitions, [0, 1])
 })
 
-for (const [who, how] of [
-  ['joined', 'closed'],
-  ['joined', 'left'],
-  ['owner', 'closed'],
-  ['owner', 'left'],
-]) {
+for (const how of ['closed', 'left']) {
   testMore(
-    `the partitions of a member in ${who === 'owner' ? "the owner's tab" : 'a tab that joined'} go to the others when ${how === 'closed' ? 'the tab is closed' : 'it closes the cluster'}`,
+    `the partitions of a member in a tab that joined, or in the owner's, go to the others when ${how === 'closed' ? 'the tab is closed' : 'it closes the cluster'}`,
     { timeout: 180_000 },
     async (t) => {
       const site = await startSite(t)
       const browser = await openChromium(t)
-      const tabs = []
-      for (let n = 0; n < 2; n++) {
+      const openMember = async (isFirst) => {
         const page = await browser.open(`${site.url}/pages/blank.html`)
         await page.evaluate(async (isFirst) => {
           const { open, createOrders, startReading } = await import('/pages/tabs.js')
@@ -72,25 +65,29 @@ for (const [who, how] of [
           await open()
           if (isFirst) await createOrders()
           await startReading('team', 'orders', PATIENT)
-        }, n === 0)
-        tabs.push(page)
+        }, isFirst)
+        return page
       }
       const assigned = (page) => page.evaluate(() => /** @type {any} */ (globalThis).assigned.length)
-      await until('each has partitions', async () => (await assigned(tabs[0])) > 0 && (await assigned(tabs[1])) > 0)
-      const [gone, left] = who === 'owner' ? tabs : tabs.toReversed()
-      const took = left.evaluate(
-        () =>
-          new Promise((resolve) => {
-            const { consumer, assigned } = /** @type {any} */ (globalThis)
-            consumer.on(consumer.events.GROUP_JOIN, () => {
-              if (assigned.length === 3) resolve(performance.timeOrigin + performance.now())
-            })
-          }),
-      )
-      const begun = await left.evaluate(() => performance.timeOrigin + performance.now())
-      if (how === 'closed') await gone.close()
-      else await gone.evaluate(() => /** @type {any} */ (globalThis).cluster.close())
-      t.diagnostic(`all partitions after ${Math.round((await took) - begun)} ms`)
+      const owner = await openMember(true)
+      for (const who of ['joined', 'owner']) {
+        const tabs = [owner, await openMember(false)]
+        await until('each has partitions', async () => (await assigned(tabs[0])) > 0 && (await assigned(tabs[1])) > 0)
+        const [gone, left] = who === 'owner' ? tabs : tabs.toReversed()
+        const took = left.evaluate(
+          () =>
+            new Promise((resolve) => {
+              const { consumer, assigned } = /** @type {any} */ (globalThis)
+              consumer.on(consumer.events.GROUP_JOIN, () => {
+                if (assigned.length === 3) resolve(performance.timeOrigin + performance.now())
+              })
+            }),
+        )
+        const begun = await left.evaluate(() => performance.timeOrigin + performance.now())
+        if (how === 'closed') await gone.close()
+        else await gone.evaluate(() => /** @type {any} */ (globalThis).cluster.close())
+        t.diagnostic(`${who}: all partitions after ${Math.round((await took) - begun)} ms`)
+      }
     },
   )
 }

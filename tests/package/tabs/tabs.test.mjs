@@ -1,82 +1,21 @@
 // One cluster in several tabs of a browser.
 // Runs alone: an owner that gets no processor time looks like one that hangs.
 import assert from 'node:assert/strict'
-import { openWholeChromium, startSite, until } from '../../support/browser.mjs'
+import { until } from '../../support/browser.mjs'
 import { rendererOf } from '../../support/processes.mjs'
 import { test, testByName, testMore } from '../../support/tiers.mjs'
-
-/** @typedef {import('playwright-core').Page} Page */
-
-/**
- * Opens several tabs with the cluster, one after the other. The first one is the owner.
- * @param {import('node:test').TestContext} t @param {number} count
- */
-async function openTabs(t, count) {
-  const site = await startSite(t)
-  const browser = await openWholeChromium(t)
-  /** @type {Page[]} */
-  const tabs = []
-  for (let n = 0; n < count; n++) {
-    const page = await browser.open(`${site.url}/pages/blank.html`)
-    assert.equal(await openIn(page), n === 0 ? 'owner' : 'joined')
-    tabs.push(page)
-  }
-  return { site, browser, tabs }
-}
-
-/** @param {Page} page @param {object} [options] */
-const openIn = (page, options = {}) =>
-  page.evaluate(async (options) => {
-    const { open } = await import('/pages/tabs.js')
-    return (await open(options)).role
-  }, options)
-
-/** @param {Page} page */
-const createOrders = (page) => page.evaluate(async () => (await import('/pages/tabs.js')).createOrders())
-
-/** @param {Page} page @param {string} tab */
-const startLoad = (page, tab) => page.evaluate(async (tab) => (await import('/pages/tabs.js')).startLoad(tab), tab)
-/** @param {Page} page */
-const endLoad = (page) => page.evaluate(async () => (await import('/pages/tabs.js')).endLoad())
-/** @param {Page} page */
-const acked = (page) => page.evaluate(() => /** @type {any} */ (globalThis).load.acked.length)
-/** @param {Page} page */
-const role = (page) => page.evaluate(() => /** @type {any} */ (globalThis).cluster.role)
-/** @param {Page} page */
-const ownersSeen = (page) =>
-  page.evaluate(() => /** @type {any} */ (globalThis).owners.map(({ type, here, reason }) => ({ type, here, reason })))
-/** @param {Page} page */
-const readAll = (page) => page.evaluate(async () => (await import('/pages/tabs.js')).readAll())
-
-/** Waits until `more` more records are acked in a tab. @param {Page} page @param {number} more */
-async function moreAcked(page, more) {
-  const before = await acked(page)
-  await until(`${more} more records are acked`, async () => (await acked(page)) >= before + more, { timeoutMs: 60_000 })
-}
-
-/**
- * Checks that every acked record is there once, and that the records of each key are in the order of their sends.
- * @param {{ key: string, value: string, partition: number, offset: number }[]} records @param {string[]} acked
- */
-function checkRecords(records, acked) {
-  const values = records.map(({ value }) => value)
-  assert.equal(new Set(values).size, values.length, 'a record is there twice')
-  const there = new Set(values)
-  assert.deepEqual(
-    acked.filter((value) => !there.has(value)),
-    [],
-    'acked records are missing',
-  )
-  const inOrder = records.toSorted((a, b) => a.partition - b.partition || a.offset - b.offset)
-  for (const key of new Set(records.map(({ key }) => key))) {
-    const numbers = inOrder.filter((record) => record.key === key).map(({ value }) => Number(value.split(':')[1]))
-    assert.deepEqual(
-      numbers,
-      numbers.toSorted((a, b) => a - b),
-      `key ${key} is out of order`,
-    )
-  }
-}
+import {
+  checkRecords,
+  createOrders,
+  endLoad,
+  moreAcked,
+  openIn,
+  openTabs,
+  ownersSeen,
+  readAll,
+  role,
+  startLoad,
+} from './tools.mjs'
 
 test(
   'a second tab joins: what one produces the other consumes, and both see and command the same brokers',
@@ -329,7 +268,7 @@ testMore(
     await startLoad(second, 'b')
     await moreAcked(first, 30)
     // Chromium never ends a transaction whose tab is frozen before its first request. So no broker writes at the moment
-    // of freezing; the next test has the case of a blocked broker.
+    // of freezing; obstacles.test.mjs has the case of a blocked broker.
     const before = [await endLoad(first), await endLoad(second)]
     const pid = await rendererOf(first)
     const begun = performance.now()
@@ -368,61 +307,6 @@ testMore('an owner whose page is busy keeps the cluster, because its brokers sti
   assert.deepEqual(await ownersSeen(tabs[1]), [])
 })
 
-testMore(
-  'a broker whose storage is blocked does not keep the others from starting at a new owner, and starts once it can',
-  { timeout: 180_000 },
-  async (t) => {
-    const {
-      site,
-      browser,
-      tabs: [first, second],
-    } = await openTabs(t, 2)
-    await createOrders(first)
-    const other = await browser.open(`${site.url}/pages/blank.html`)
-    await other.evaluate(async () => {
-      const { hold } = await import('/pages/hold.js')
-      Object.assign(globalThis, { held: await hold('tabmq/test/3') })
-    })
-    await first.close()
-    const brokers = () =>
-      second.evaluate(() =>
-        /** @type {any} */ (globalThis).cluster.brokers().map(({ state, reason }) => [state, reason ?? ''].join(' ')),
-      )
-    await until(
-      'the broker says what it waits for',
-      async () => /^starting its storage did not answer within 20 s/.test((await brokers())[2]),
-      { timeoutMs: 60_000 },
-    )
-    const starts = await second.evaluate(async () => {
-      const { here } = await import('/pages/tabs.js')
-      const { cluster } = here()
-      const starts = (here().starts = [])
-      cluster.on('event', (event) => {
-        if (event.type === 'workerState' && event.facts.state === 'starting') starts.push(event.broker)
-      })
-      const kafka = cluster.kafka()
-      await kafka.admin().createTopics({ topics: [{ topic: 'two', numPartitions: 1, replicationFactor: 2 }] })
-      await kafka.producer().send({ topic: 'two', messages: [{ value: 'acked' }] })
-      return starts
-    })
-    assert.deepEqual(
-      starts.filter((id) => id !== 3),
-      [],
-      'the others go on',
-    )
-    await other.evaluate(() => /** @type {any} */ (globalThis).held.release())
-    await until('all brokers run', async () => (await brokers()).every((state) => state.startsWith('running')), {
-      timeoutMs: 60_000,
-    })
-    assert.equal(await role(second), 'owner')
-    await startLoad(second, 'a')
-    await moreAcked(second, 30)
-    const { acked, failed } = await endLoad(second)
-    assert.deepEqual(failed, [])
-    checkRecords(await readAll(second), acked)
-  },
-)
-
 testMore('a new tab takes over in opening, and leaving it gives the brokers back', { timeout: 180_000 }, async (t) => {
   const {
     site,
@@ -441,38 +325,6 @@ testMore('a new tab takes over in opening, and leaving it gives the brokers back
   const { acked, failed } = await endLoad(first)
   assert.deepEqual(failed, [])
   checkRecords(await readAll(first), acked)
-})
-
-testMore('who asks not to share is told so, also by an owner that does not', { timeout: 120_000 }, async (t) => {
-  const {
-    site,
-    browser,
-    tabs: [first],
-  } = await openTabs(t, 1)
-  const errorIn = (page, options) =>
-    page.evaluate(async (options) => {
-      const { open } = await import('/pages/tabs.js')
-      return open(options).then(
-        () => null,
-        ({ name, message }) => ({ name, message }),
-      )
-    }, options)
-  const second = await browser.open(`${site.url}/pages/blank.html`)
-  const alone = await errorIn(second, { tabs: 'exclusive' })
-  assert.equal(alone?.name, 'TabmqClusterInUseError')
-  assert.match(alone.message, /another tab/)
-  assert.equal(await openIn(second, { name: 'own', tabs: 'exclusive' }), 'owner')
-  const refused = await errorIn(first, { name: 'own' })
-  assert.equal(refused?.name, 'TabmqClusterInUseError')
-  assert.match(refused.message, /opened there without sharing/)
-  const option = await errorIn(first, { tabs: 'some' })
-  assert.equal(option?.name, 'TabmqOptionError')
-  const brokers = await errorIn(second, { brokers: 2 })
-  assert.equal(brokers?.name, 'TabmqOptionError')
-  assert.match(brokers.message, /brokers: cluster 'test' has 3;/)
-  // Each tab has its own cluster in memory.
-  assert.equal(await openIn(first, { name: 'm', storage: 'memory', brokers: 1, config: {} }), 'owner')
-  assert.equal(await openIn(second, { name: 'm', storage: 'memory', brokers: 1, config: {} }), 'owner')
 })
 
 testMore(
@@ -502,27 +354,6 @@ testMore(
       /** @type {any} */ (globalThis).cluster.kill(1).catch(({ name, message }) => `${name} ${message}`),
     )
     assert.match(error, /KafkaJSNonRetriableError .*closed in this tab/)
-  },
-)
-
-testMore(
-  'without a network a tab that joined takes over the brokers of a closed one',
-  { timeout: 120_000 },
-  async (t) => {
-    const {
-      browser,
-      tabs: [first, second],
-    } = await openTabs(t, 2)
-    await createOrders(first)
-    await browser.context.setOffline(true)
-    await first.close()
-    const sent = await second.evaluate(() =>
-      /** @type {any} */ (globalThis).cluster
-        .kafka()
-        .producer()
-        .send({ topic: 'orders', messages: [{ value: 'offline' }] }),
-    )
-    assert.deepEqual([sent.length, await role(second)], [1, 'owner'])
   },
 )
 
