@@ -433,6 +433,8 @@ impl Admin {
             return self.out.reply(id, Err(error));
         }
         task.unknown |= error.kind == FailureKind::Protocol(ErrorCode::RequestTimedOut);
+        // Brokers forward the call, so the controller has resigned while it had it. The next one may commit its records.
+        task.unknown |= error.kind == FailureKind::Protocol(ErrorCode::NotController) && self.net.is_kraft();
         task.last_error = Some(error);
         task.coordinator = None;
         task.waiting.clear();

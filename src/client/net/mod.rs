@@ -345,6 +345,11 @@ impl Net {
         None
     }
 
+    /// False for a cluster with ZooKeeper.
+    pub(crate) fn is_kraft(&self) -> bool {
+        self.features.is_kraft
+    }
+
     /// Asks the broker of a new connection for its API versions and the cluster's features.
     pub fn opened(&mut self, now: Instant, conn: ConnId) {
         self.write(now, conn, None, api_versions(), FEATURES_VERSION, self.timeouts.request);

@@ -34,6 +34,7 @@ impl TransactionProtocol {
 pub(super) struct Features {
     epoch: i64,
     pub transactions: TransactionProtocol,
+    pub is_kraft: bool,
 }
 
 impl Features {
@@ -49,6 +50,7 @@ impl Features {
             self.epoch = body.finalized_features_epoch;
             self.transactions = if is_v2 { TransactionProtocol::V2 } else { TransactionProtocol::Classic };
         }
+        self.is_kraft = versions.newest(ApiKey::DescribeQuorum, i16::MAX).is_some();
     }
 }
 

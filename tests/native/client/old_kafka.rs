@@ -338,6 +338,23 @@ fn a_renewal_is_refused_before_kafka_4_2_and_the_record_can_still_be_accepted() 
 }
 
 #[test]
+fn a_deletion_succeeds_if_its_controller_resigns_and_the_next_one_commits_it() {
+    let (mut rig, mut is_first) = (Rig::with_topic(1, 1), true);
+    let change = move |response: &mut Response| {
+        if let Response::DeleteTopics(body) = response
+            && std::mem::take(&mut is_first)
+        {
+            body.responses[0].error_code = ErrorCode::NotController.code();
+        }
+    };
+    let link = Link { change: Some(Box::new(change)), ..Link::default() };
+    let (admin, _) = rig.behind(link, Admin::new(client_options("admin"), LONG));
+    let delete = || AdminCall::DeleteTopics(vec![TOPIC.to_owned()]);
+    rig.answer(&admin, delete(), LONG).unwrap();
+    rig.answer(&admin, delete(), LONG).unwrap_err();
+}
+
+#[test]
 fn a_call_that_a_broker_does_not_pass_on_goes_to_the_broker_that_it_is_for() {
     for seed in 1..=6 {
         let mut rig = Rig::with_topic(seed, 1);
