@@ -162,9 +162,14 @@ impl Index {
             Some(own) => own != *value && QueuePosition::stored(key, value).is_none(),
             None => true,
         };
-        let missing = source.definitions.iter().filter(is_missing).count()
+        // A server writes the copy of a definition later, or at its next start.
+        let counts = |(key, value): &(&Bytes, &Bytes)| {
+            definitions::original(key, value).is_none_or(|(key, _)| !source.definitions.contains_key(&key))
+        };
+        let missing = source.definitions.iter().filter(counts).filter(is_missing).count()
             + source.messages.iter().filter(|(key, sum)| self.messages.get(key) != Some(sum)).count();
-        let definitions = self.definitions.keys().filter(|key| !source.definitions.contains_key(*key));
+        let keys = self.definitions.iter().filter(counts).map(|(key, _)| key);
+        let definitions = keys.filter(|key| !source.definitions.contains_key(*key));
         let messages = self.messages.keys().filter(|key| !source.messages.contains_key(key));
         let extra = definitions.map(|key| key.to_vec()).chain(messages.map(record_key)).collect();
         Difference { missing, extra }
@@ -203,6 +208,17 @@ mod tests {
         index.add(&builder.build(), i64::MAX).unwrap();
         assert_eq!((index.next, index.gaps), (records.len() as i64, 0));
         index
+    }
+
+    #[test]
+    fn the_copy_of_a_definition_counts_only_without_its_original() {
+        let key = b"\x08\0\0\0\0\0\0\0\0\0\0\0\0\x02\x01u";
+        let (user, copy) = ((&key[13..], Some(&[0][..])), (&key[..], Some(&[0; 26][..])));
+        let other = index(&[(b"foreign", None)]);
+        assert_eq!(index(&[user, copy]).difference(&index(&[user])), Difference::default());
+        assert_eq!(index(&[user]).difference(&index(&[user, copy])), Difference::default());
+        assert_eq!(index(&[user, copy]).difference(&other).extra.len(), 2);
+        assert_eq!(other.difference(&index(&[copy])).missing, 1);
     }
 
     #[test]
