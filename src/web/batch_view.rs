@@ -7,6 +7,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::types::Compression;
 use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
+use tabmq_protocol::marker::FILLER_PRODUCER;
 use tabmq_protocol::records;
 
 use super::client::set;
@@ -84,4 +85,10 @@ fn set_header(object: &Object, header: &BatchHeader) {
     set(object, "producerEpoch", &header.producer_epoch.0.into());
     set(object, "baseSequence", &header.base_sequence.into());
     set(object, "recordCount", &header.record_count.into());
+}
+
+/// The `producerId` that `decodeBatches` gives a control batch which stands for lost records.
+#[wasm_bindgen(js_name = fillerProducer)]
+pub fn filler_producer() -> f64 {
+    FILLER_PRODUCER.0 as f64
 }

@@ -1,10 +1,8 @@
 // What a topic's records demand of the configs of its copy, and where some are lost.
+import { fillerProducer } from '../../tabmq.js'
 import { decodeBatches } from '../../kafka/index.js'
 
 /** @typedef {ReturnType<typeof decodeBatches>[number]} Batch */
-
-/** That of a batch which stands for lost records (`FILLER_PRODUCER` in Rust), rounded as `decodeBatches` does. */
-const FILLER_PRODUCER = 2 ** 63
 
 export class SourceRecords {
   #parts
@@ -43,7 +41,7 @@ export class SourceRecords {
     const holes = []
     for (const { partition, low, high } of this.#filled)
       for await (const { control, producerId } of this.#batches(partition, Number(low), Number(high)))
-        if (control && producerId === FILLER_PRODUCER) holes.push({ topic: this.#parts.topic, partition })
+        if (control && producerId === fillerProducer()) holes.push({ topic: this.#parts.topic, partition })
     return holes
   }
 
