@@ -70,6 +70,13 @@ impl Broker {
                     assignment.topic_partitions.retain(|it| !is_hidden("", it.topic_id));
                 }
             }
+            Response::ConsumerGroupDescribe(it) => {
+                for member in it.groups.iter_mut().flat_map(|group| &mut group.members) {
+                    for assignment in [&mut member.assignment, &mut member.target_assignment] {
+                        assignment.topic_partitions.retain(|it| !is_hidden("", it.topic_id));
+                    }
+                }
+            }
             // A fetch session may have them.
             Response::Fetch(it) => it.responses.retain(|it| {
                 !is_hidden(&it.topic, it.topic_id) || it.partitions.iter().all(|it| it.error_code == refused)
