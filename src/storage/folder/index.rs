@@ -20,7 +20,7 @@
 use bytes::{Buf, BufMut, Bytes};
 
 use super::extent::Extent;
-use super::files::{FileId, Files};
+use super::files::{FileId, Files, check_size};
 use crate::SyncStorage;
 use crate::change::Change;
 use crate::journal::entry;
@@ -107,6 +107,7 @@ impl Index {
     }
 
     fn add(&mut self, files: &mut dyn Files, entry: &[u8]) -> Result<(), IoError> {
+        check_size(files, FileId::INDEX, self.size)?;
         if let Err(error) = files.write(FileId::INDEX, self.size, entry) {
             // If the part stays, the next entry overwrites it.
             let _ = files.truncate(FileId::INDEX, self.size);

@@ -212,6 +212,9 @@ impl Folder {
         let (log, replaces) = (change.log, change.deletes());
         let end_before = self.last_extent(log).map(|last| (last.file, last.end));
         self.place(change, &mut additions)?;
+        for Addition { file, at, .. } in &additions {
+            files::check_size(&mut *self.files, *file, (*at).into())?;
+        }
         let result = self
             .add(&additions, replaces || log.topic_id == TopicId::METADATA)
             .and_then(|()| self.commit(&changes));
