@@ -16,7 +16,7 @@ use tabmq_protocol::messages::{
     self, AddPartitionsToTxnRequest, ProduceRequest, TransactionalId, TxnOffsetCommitRequest,
 };
 use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
-use tabmq_replica::{Unverified, Verified};
+use tabmq_replica::{StaleTransactions, Unverified, Verified};
 
 use super::{Asked, Broker};
 
@@ -189,9 +189,13 @@ impl Broker {
         let verified: Verified = unverified
             .into_iter()
             .map(|one| {
+                let turn = &mut Turn { now, fx: &mut self.fx };
                 let result = match Some(one.producer) == producer {
                     true => of(&one.tp)
-                        .map(|()| as_of(one.end))
+                        .and_then(|()| match self.replicas.abort_stale(turn, &one) {
+                            true => Err(ErrorCode::CoordinatorLoadInProgress),
+                            false => Ok(as_of(one.end)),
+                        })
                         .map_err(|error| write.told(error, asked.version, adds)),
                     false => Err(ErrorCode::InvalidProducerIdMapping),
                 };

@@ -2,7 +2,7 @@
 //! row, so that opening scans only the chunks from there on. It counts only if that chunk is in storage.
 
 use super::partition_log::PartitionLog;
-use super::segment::{Checkpoint, Segment};
+use super::segment::{Checkpoint, Segment, Trailer};
 use crate::io::SegmentRow;
 
 /// A checkpoint follows the last one after at least this many times the size of the state in its row.
@@ -38,6 +38,6 @@ impl PartitionLog {
         let (active, checkpoint) = (self.active(), self.checkpoint.as_ref());
         let epochs =
             self.epochs.slice(active.base, checkpoint.map_or(active.base, |checkpoint| checkpoint.at));
-        active.encode_with(false, self.log_start, &epochs, checkpoint)
+        active.encode_with(false, self.log_start, &epochs, checkpoint.cloned().map(Trailer::Checkpoint))
     }
 }

@@ -27,7 +27,7 @@ use super::open_transactions::AbortedTxn;
 use super::partition_log::{PartitionLog, facts_of};
 use super::seal::{SEAL_BYTES_EACH, seal, stored_batches};
 use super::segment::{Segment, SegmentFacts};
-use crate::io::{Chunk, IoOp, SegmentRow};
+use crate::io::{Chunk, IoOp};
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{Offset, ProducerId};
@@ -530,10 +530,6 @@ impl PartitionLog {
             }
         }
         Ok(true)
-    }
-
-    fn closed_row(&self, segment: &Segment, end: Offset) -> SegmentRow {
-        segment.encode(true, self.log_start, &self.epochs.slice(segment.base, end))
     }
 }
 

@@ -27,6 +27,9 @@ pub trait Losses {
     /// The batches that replace a hole: the abort markers that are known to have been there, and fillers.
     fn fill(&self, hole: Range<Offset>) -> Bytes;
 
+    /// Adds the known abort markers that a read at `from` lacks. In a compacted segment, their loss leaves no hole.
+    fn with_abort_markers(&self, from: Offset, records: Bytes) -> Bytes;
+
     /// True if the log's files were too short when it was opened, as after a power cut.
     fn had_short_files(&self) -> bool;
 }
@@ -71,6 +74,24 @@ impl Losses for PartitionLog {
             served.extend(self.marker(FILLER_PRODUCER, hole.end.plus(-1)));
         }
         served.into()
+    }
+
+    fn with_abort_markers(&self, mut from: Offset, records: Bytes) -> Bytes {
+        let (mut served, mut copied, mut aborted) = (Vec::new(), 0, None);
+        for (header, range) in batches(&records).map_while(Result::ok) {
+            let gap = std::mem::replace(&mut from, header.next_offset())..header.base_offset;
+            if gap.is_empty() {
+                continue;
+            }
+            let aborted = aborted.get_or_insert_with(|| self.aborted_between(gap.start, self.log_end));
+            let later = &aborted[aborted.partition_point(|txn| txn.marker < gap.start)..];
+            for txn in later.iter().take_while(|txn| txn.marker < gap.end).filter(|txn| !txn.is_withheld()) {
+                served.extend_from_slice(&records[copied..range.start]);
+                served.extend(self.marker(txn.producer_id, txn.marker));
+                copied = range.start;
+            }
+        }
+        if served.is_empty() { records } else { [&served, &records[copied..]].concat().into() }
     }
 
     fn had_short_files(&self) -> bool {

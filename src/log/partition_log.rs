@@ -24,7 +24,7 @@ use super::epoch_cache::EpochCache;
 use super::error::AppendError;
 use super::io_queue::{IoQueue, Outstanding};
 use super::producer_state::ProducerState;
-use super::segment::{Checkpoint, Segment, SegmentFacts};
+use super::segment::{Checkpoint, Segment, SegmentFacts, Trailer};
 use super::tail::Tail;
 use super::truncation::Scan;
 use crate::io::{IoError, IoOp, IoResult, SegmentRow};
@@ -534,10 +534,19 @@ impl PartitionLog {
         let active = self.active();
         let mut rows = Vec::new();
         if let Some(closed) = self.segments.len().checked_sub(2).and_then(|at| self.segments.get(at)) {
-            rows.push(closed.encode(true, self.log_start, &self.epochs.slice(closed.base, active.base)));
+            rows.push(self.closed_row(closed, active.base));
         }
         rows.push(self.open_row());
         rows
+    }
+
+    pub(super) fn closed_row(&self, segment: &Segment, end: Offset) -> SegmentRow {
+        segment.encode_with(
+            true,
+            self.log_start,
+            &self.epochs.slice(segment.base, end),
+            Some(Trailer::End(end)),
+        )
     }
 
     /// Removes old batches from the tail when it is too large. During a truncation the tail only grows, because storage

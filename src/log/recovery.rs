@@ -17,7 +17,7 @@ use super::io_queue::IoQueue;
 use super::partition_log::{PartitionLog, facts_of};
 use super::producer_state::ProducerState;
 use super::seal::{stored_batches, unsealed};
-use super::segment::{Checkpoint, DecodedRow, Segment, decode_row, decode_with_checkpoint};
+use super::segment::{Checkpoint, DecodedRow, Segment, Trailer, decode_row, decode_with_trailer};
 use super::tail::{StateBefore, Tail};
 use crate::io::{Chunk, IoOp, Recovered, RecoveredLog, SegmentRow};
 use tabmq_base::coded;
@@ -151,7 +151,8 @@ impl From<RecoveredLog> for LogOpening {
 impl LogOpening {
     /// The offset of the log's checkpoint. If a chunk begins there, `scan` needs none before it.
     pub fn checkpoint(&self) -> Option<Offset> {
-        Some(decode_with_checkpoint(self.rows.last()?)?.1?.at)
+        let Trailer::Checkpoint(checkpoint) = decode_with_trailer(self.rows.last()?)?.1? else { return None };
+        Some(checkpoint.at)
     }
 
     /// Scans the next chunks of the last segment, ascending. If the log has no rows, pass all its chunks.
@@ -324,11 +325,12 @@ impl PartitionLog {
 
     /// The bases of the segments whose rows are unreadable or missing.
     fn lost_rows(&self, rows: &[SegmentRow]) -> Vec<Offset> {
-        // A log that begins at 0 needs no row to know what was before.
-        let stored_base = rows.first().map_or(Offset::ZERO, |row| row.base);
-        let missing = Some(self.first_base()).filter(|base| *base != stored_base);
-        let unreadable = rows.iter().filter(|row| decode_row(row).is_none()).map(|row| row.base);
-        missing.into_iter().chain(unreadable).collect()
+        let is_lost = |base: &Offset| match rows.binary_search_by_key(base, |row| row.base) {
+            Ok(at) => decode_row(&rows[at]).is_none(),
+            // A log that begins at 0 needs no row to know what was before.
+            Err(_) => !rows.is_empty() || *base != Offset::ZERO,
+        };
+        self.segments.iter().map(|segment| segment.base).filter(is_lost).collect()
     }
 
     /// Gives the segments at these bases the transactions that a rescan has found.
@@ -532,12 +534,20 @@ struct Rows {
 
 impl Rows {
     fn read(rows: &[SegmentRow], now: Instant) -> Rows {
-        let (mut found, mut is_current) = (Rows::default(), false);
+        let (mut found, mut is_current, mut end) = (Rows::default(), false, None);
         for row in rows {
+            if let Some(missing) = end.take().filter(|end| *end < row.base) {
+                found.segments.push(unknown_segment(missing, now));
+            }
             (found.checkpoint, is_current) = (None, false);
-            match decode_with_checkpoint(row) {
-                Some((DecodedRow { segment, log_start, epochs, closed }, checkpoint)) => {
-                    (found.checkpoint, is_current) = (checkpoint, !closed);
+            match decode_with_trailer(row) {
+                Some((DecodedRow { segment, log_start, epochs, closed }, trailer)) => {
+                    is_current = !closed;
+                    match trailer {
+                        Some(Trailer::Checkpoint(checkpoint)) => found.checkpoint = Some(checkpoint),
+                        Some(Trailer::End(next)) => end = Some(next),
+                        None => {}
+                    }
                     epochs.iter().for_each(|entry| found.epochs.assign(entry.epoch, entry.start));
                     // The last row was written last, so its log start offset is the current one.
                     found.log_start = Some(log_start);

@@ -6,7 +6,7 @@
 //!
 //! ```text
 //! at  bytes  field
-//!  0      1  format version: 4 with a checkpoint, else 3
+//!  0      1  format version: 4 with a checkpoint, 5 with an end, else 3
 //!  1      4  CRC-32C of everything below
 //!  5      1  flags: bit 0 = closed, bit 1 = sparse (offsets may be missing), bit 2 = all its chunks are sealed
 //!  6      8  base offset
@@ -25,6 +25,7 @@
 //!            a withheld transaction (`losses.rs`) has the start of its hole as the marker, and -1 in the last field
 //!         8  the offset of the checkpoint                                            (only in version 4)
 //!         4  C: size of the producer snapshot at that offset; then C bytes           (only in version 4)
+//!         8  the end: the next segment's base, which shows if its row is missing     (only in version 5)
 //! ```
 //!
 //! With these rows, opening a log needs to scan only the chunks of the last segment. A row of version 4 is open, but has
@@ -44,6 +45,7 @@ use tabmq_protocol::checksum::crc32c;
 
 const ROW_VERSION: u8 = 3;
 const ROW_VERSION_WITH_CHECKPOINT: u8 = 4;
+const ROW_VERSION_WITH_END: u8 = 5;
 /// The version without the offset up to which the segment is compacted.
 const ROW_VERSION_1: u8 = 1;
 const FLAG_CLOSED: u8 = 1;
@@ -81,6 +83,12 @@ pub(super) struct Checkpoint {
     pub facts: SegmentFacts,
     /// The producer state at `at`, encoded.
     pub producers: Bytes,
+}
+
+/// The last part of a row, which determines its version.
+pub(super) enum Trailer {
+    Checkpoint(Checkpoint),
+    End(Offset),
 }
 
 /// A point of the sparse time index: no batch of the segment below `offset` has a timestamp above `timestamp`.
@@ -206,7 +214,7 @@ impl Segment {
         closed: bool,
         log_start: Offset,
         epochs: &[EpochEntry],
-        checkpoint: Option<&Checkpoint>,
+        trailer: Option<Trailer>,
     ) -> SegmentRow {
         let mut body = BytesMut::with_capacity(80 + self.producers_at_base.len());
         let flags = [(closed, FLAG_CLOSED), (self.sparse, FLAG_SPARSE), (self.sealed, FLAG_SEALED)];
@@ -215,10 +223,10 @@ impl Segment {
         body.put_i64(log_start.0);
         body.put_u64(self.created.0);
         body.put_i64(self.cleaned_to.map_or(-1, |offset| offset.0));
-        let (facts, end) = match checkpoint {
-            Some(checkpoint) => (checkpoint.facts, checkpoint.at),
-            None if closed => (self.facts, Offset(i64::MAX)),
-            None => (SegmentFacts::default(), Offset(i64::MIN)),
+        let (facts, end) = match &trailer {
+            Some(Trailer::Checkpoint(checkpoint)) => (checkpoint.facts, checkpoint.at),
+            _ if closed => (self.facts, Offset(i64::MAX)),
+            _ => (SegmentFacts::default(), Offset(i64::MIN)),
         };
         let index = &self.time_index[..self.time_index.iter().take_while(|entry| entry.offset < end).count()];
         let aborted = &self.aborted[..self.aborted.iter().take_while(|aborted| aborted.marker < end).count()];
@@ -244,14 +252,22 @@ impl Segment {
             body.put_i64(aborted.marker.0);
             body.put_i64(aborted.stable.0);
         }
-        if let Some(checkpoint) = checkpoint {
-            body.put_i64(checkpoint.at.0);
-            body.put_u32(checkpoint.producers.len() as u32);
-            body.put_slice(&checkpoint.producers);
-        }
+        let version = match trailer {
+            Some(Trailer::Checkpoint(checkpoint)) => {
+                body.put_i64(checkpoint.at.0);
+                body.put_u32(checkpoint.producers.len() as u32);
+                body.put_slice(&checkpoint.producers);
+                ROW_VERSION_WITH_CHECKPOINT
+            }
+            Some(Trailer::End(end)) => {
+                body.put_i64(end.0);
+                ROW_VERSION_WITH_END
+            }
+            None => ROW_VERSION,
+        };
 
         let mut row = BytesMut::with_capacity(body.len() + 5);
-        row.put_u8(if checkpoint.is_some() { ROW_VERSION_WITH_CHECKPOINT } else { ROW_VERSION });
+        row.put_u8(version);
         row.put_u32(crc32c(&body));
         row.put_slice(&body);
         SegmentRow { base: self.base, bytes: row.freeze() }
@@ -273,14 +289,13 @@ pub struct DecodedRow {
 
 /// Decodes a row; `None` if it is damaged or has an unknown version.
 pub fn decode_row(row: &SegmentRow) -> Option<DecodedRow> {
-    decode_with_checkpoint(row).map(|(decoded, _)| decoded)
+    decode_with_trailer(row).map(|(decoded, _)| decoded)
 }
 
-pub(super) fn decode_with_checkpoint(row: &SegmentRow) -> Option<(DecodedRow, Option<Checkpoint>)> {
+pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Option<Trailer>)> {
     let mut reader = Reader(&row.bytes);
     let version = reader.u8()?;
-    if !(ROW_VERSION_1..=ROW_VERSION_WITH_CHECKPOINT).contains(&version) || reader.u32()? != crc32c(reader.0)
-    {
+    if !(ROW_VERSION_1..=ROW_VERSION_WITH_END).contains(&version) || reader.u32()? != crc32c(reader.0) {
         return None;
     }
     let present = |value: i64| (value >= 0).then_some(value);
@@ -322,15 +337,18 @@ pub(super) fn decode_with_checkpoint(row: &SegmentRow) -> Option<(DecodedRow, Op
             });
         }
     }
-    let mut checkpoint = None;
+    let mut trailer = None;
     if version == ROW_VERSION_WITH_CHECKPOINT {
         let (at, size) = (Offset(reader.i64()?), reader.u32()? as usize);
-        checkpoint = Some(Checkpoint { at, facts, producers: Bytes::copy_from_slice(reader.slice(size)?) });
+        let producers = Bytes::copy_from_slice(reader.slice(size)?);
+        trailer = Some(Trailer::Checkpoint(Checkpoint { at, facts, producers }));
+    } else if version == ROW_VERSION_WITH_END {
+        trailer = Some(Trailer::End(Offset(reader.i64()?)));
     }
     let whole = reader.0.is_empty() && base == row.base;
     let segment =
         Segment { base, created, facts, time_index, aborted, producers_at_base, sparse, sealed, cleaned_to };
-    whole.then_some((DecodedRow { segment, closed, log_start, epochs }, checkpoint))
+    whole.then_some((DecodedRow { segment, closed, log_start, epochs }, trailer))
 }
 
 #[cfg(test)]

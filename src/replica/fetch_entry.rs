@@ -356,7 +356,7 @@ impl FetchEntry {
             // The queue server does not wait for the second of two replicas, so the loss must be reported.
             let waits = !is_journal(partition) || partition.replicas.len() > 2;
             let found = found.map_err(|damaged| loss::hole(damaged, &chunks, read.up_to));
-            loss::served(replicas, turn, log, found, waits)?
+            loss::served(replicas, turn, log, self.offset, found, waits)?
         });
         if let Some(partition) = replicas.partitions.get(&log) {
             read.reader.add_aborted(partition, self.offset, data);

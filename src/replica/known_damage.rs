@@ -1,7 +1,9 @@
 //! What a replica knows of its own losses. `damage` has its reactions.
 
+use std::ops::Range;
+
 use tabmq_base::sorted::SortedSet;
-use tabmq_base::types::Offset;
+use tabmq_base::types::{LeaderEpoch, Offset};
 use tabmq_log::{Losses, PartitionLog};
 
 use super::kept::KeptBatches;
@@ -24,6 +26,8 @@ pub(super) struct KnownDamage {
     pub(super) lost: SortedSet<(Offset, Offset)>,
     /// Set until the replica leads, or is in sync with a leader.
     pub(super) lost_end: Option<LostEnd>,
+    /// Transactions without a marker that the leader has aborted in this epoch, until they are reported.
+    pub(super) stale: Vec<(LeaderEpoch, Range<Offset>)>,
 }
 
 /// How far a log reached before it lost its end.

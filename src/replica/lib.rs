@@ -70,7 +70,7 @@ mod transactions;
 
 pub use checkpoint::HIGH_WATERMARK_CHECKPOINT_KEY;
 pub use describe::Space;
-pub use manager::ReplicaManager;
+pub use manager::{ReplicaManager, StaleTransactions};
 pub use spec::{LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
 pub use status::{Glance, ReplicaStatus};
 pub use transactions::{Unverified, Verified};

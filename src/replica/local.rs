@@ -73,7 +73,7 @@ impl LocalReads {
                 let found = partition.log.supply(&chunks, read.from, end, read.bytes_max, true);
                 let found = found.map_err(|damaged| loss::hole(damaged, &chunks, end));
                 // If it waited, the coordinator might never load.
-                loss::served(replicas, turn, read.log, found, false)
+                loss::served(replicas, turn, read.log, read.from, found, false)
             }
             _ => Err(ErrorCode::KafkaStorageError),
         };

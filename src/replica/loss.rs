@@ -17,6 +17,7 @@ use tabmq_protocol::ErrorCode;
 use tabmq_protocol::marker::TxnMarker;
 
 use super::damage;
+use super::partition::Partition;
 use super::replicas::Replicas;
 
 /// Offsets that a replica lacks.
@@ -38,7 +39,7 @@ impl Missing {
         // The sentence has every value, because it is the key under which the host finds them.
         let why = coded!(
             "recordsMissing",
-            "log {log} lacks offsets {from}..{to} (copies: {copies}, hole: {stays})",
+            "log {log} lacks the records from offset {from} up to {to}, which are lost if {copies} of its replicas lack them (permanent gap: {stays})",
             log,
             from,
             to,
@@ -69,6 +70,7 @@ pub(super) fn served(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
     log: LogId,
+    from: Offset,
     read: Result<Bytes, Range<Offset>>,
     waits: bool,
 ) -> Result<Bytes, ErrorCode> {
@@ -77,7 +79,8 @@ pub(super) fn served(
         Err(hole) => {
             (partition.log.fill(hole.clone()), hole.clone(), Damaged { at: hole.start, next: Some(hole.end) })
         }
-        Ok(mut records) => {
+        Ok(records) => {
+            let mut records = partition.log.with_abort_markers(from, records);
             let Some(txn) = partition.log.withhold(&mut records) else { return Ok(records) };
             let hole = partition.log.holes().iter().find(|hole| hole.contains(&txn.marker));
             (records, txn.first..txn.marker, Damaged { at: txn.marker, next: hole.map(|hole| hole.end) })
@@ -92,6 +95,16 @@ pub(super) fn served(
         Missing::Hole(lost).report(turn, log, &partition.tp, 1);
     }
     Ok(records)
+}
+
+/// Reports the transactions of `markers::abort_stale` whose markers are committed. Until then, this broker may only be a
+/// former leader that has missed the real marker.
+pub(super) fn report_stale(partition: &mut Partition, turn: &mut Turn<'_>) {
+    for (epoch, txn) in partition.damage.stale.extract_if(.., |(_, txn)| txn.end < partition.high_watermark) {
+        if partition.log.epoch_at(txn.end) == Some(epoch) {
+            Missing::End(txn).report(turn, partition.id, &partition.tp, 1);
+        }
+    }
 }
 
 /// If a replica leads although it has lost its end, no other has that end. It may have had the markers of the open

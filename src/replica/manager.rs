@@ -31,7 +31,7 @@ use super::follow::Followers;
 use super::intake::{self, Intake};
 use super::list_offsets::{self, Lookups};
 use super::local::LocalReads;
-use super::markers::Markers;
+use super::markers::{self, Markers};
 use super::pacing::Pacing;
 use super::partition::Concerns;
 use super::produce::{self, Produces};
@@ -602,6 +602,9 @@ impl ReplicaManager {
                     }
                 }
                 let Replicas { partitions, suspended, .. } = &mut self.replicas;
+                if let Some(partition) = partitions.get_mut(&log) {
+                    loss::report_stale(partition, turn);
+                }
                 match partitions
                     .get_mut(&log)
                     .map_or(Concerns::All, |partition| partition.concerns(*suspended))
@@ -619,6 +622,19 @@ impl ReplicaManager {
             }
             self.fetches.serve_woken(&mut self.replicas, turn);
         }
+    }
+}
+
+/// The coordinator lets a producer write in a new epoch only after all its markers were committed. If a transaction of an
+/// older epoch is still open then, it is *stale*: its marker is lost, and the next commit would apply to its records.
+pub trait StaleTransactions {
+    /// Call it when the coordinator has verified a write. True if there was a stale transaction, so the write must be repeated.
+    fn abort_stale(&mut self, turn: &mut Turn<'_>, next: &Unverified) -> bool;
+}
+
+impl StaleTransactions for ReplicaManager {
+    fn abort_stale(&mut self, turn: &mut Turn<'_>, next: &Unverified) -> bool {
+        markers::abort_stale(&mut self.replicas, turn, next).inspect(|()| self.finish(turn)).is_some()
     }
 }
 

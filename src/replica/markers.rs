@@ -3,19 +3,19 @@
 use tabmq_base::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
 use tabmq_effects::{Call, ReplyToken, Turn};
 use tabmq_log::NewRecords;
+use tabmq_protocol::ErrorCode;
 use tabmq_protocol::marker::TxnMarker;
 use tabmq_protocol::messages::write_txn_markers_response::{
     WritableTxnMarkerPartitionResult, WritableTxnMarkerResult, WritableTxnMarkerTopicResult,
 };
 use tabmq_protocol::messages::{WriteTxnMarkersRequest, WriteTxnMarkersResponse};
-use tabmq_protocol::{ErrorCode, messages};
 
 use super::acks::{Acks, Answer, Awaited, PendingAppend};
 use super::directory::is_internal;
 use super::produce::append;
 use super::replicas::Replicas;
 use super::spec::MarkerWritten;
-use super::transactions::check_marker;
+use super::transactions::{Unverified, check_marker};
 
 /// The transaction version from which on each transaction has a producer epoch of its own (KIP-890).
 const EPOCH_PER_TRANSACTION: i8 = 2;
@@ -67,8 +67,9 @@ impl Markers {
             for (topic_at, topic) in asked.topics.iter().enumerate() {
                 let mut partitions = Vec::new();
                 for (partition_at, index) in topic.partition_indexes.iter().enumerate() {
-                    let place = (&topic.name, *index);
-                    let written = write(replicas, turn, place, producer, marker, raises_epoch);
+                    let log = replicas.directory.named(&topic.name, *index);
+                    let written =
+                        log.and_then(|log| write(replicas, turn, log, producer, marker, raises_epoch));
                     partitions.push(
                         WritableTxnMarkerPartitionResult::default()
                             .with_partition_index(*index)
@@ -90,16 +91,29 @@ impl Markers {
     }
 }
 
+/// See `StaleTransactions`. `None` if there is none.
+pub(super) fn abort_stale(replicas: &mut Replicas, turn: &mut Turn<'_>, next: &Unverified) -> Option<()> {
+    let (id, epoch) = next.producer;
+    let partition = replicas.named(&next.tp).filter(|partition| partition.leading().is_some())?;
+    let known = partition.log.producers().producer(id).filter(|known| known.epoch < epoch)?;
+    let (log, first, producer) = (partition.id, known.txn_start?, (id, known.epoch));
+    let coordinator_epoch = known.last_marker.map_or(0, |marker| marker.coordinator_epoch);
+    let abort = TxnMarker { commit: false, coordinator_epoch };
+    if let Ok((_, end, epoch)) = write(replicas, turn, log, producer, abort, false) {
+        replicas.partitions.get_mut(&log)?.damage.stale.push((epoch, first..end.plus(-1)));
+    }
+    Some(())
+}
+
 /// Ends a producer's transaction in one partition. Returns the offset after the marker.
 fn write(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
-    (topic, index): (&messages::TopicName, i32),
+    log: LogId,
     (id, epoch): (ProducerId, ProducerEpoch),
     marker: TxnMarker,
     raises_epoch: bool,
 ) -> Result<(LogId, Offset, LeaderEpoch), ErrorCode> {
-    let log = replicas.directory.named(topic, index)?;
     // In Kafka both epochs of a new producer are -1. A lower one is old, and no marker can be built with producer epoch -1.
     match (epoch.0, marker.coordinator_epoch) {
         (..-1, _) => return Err(ErrorCode::InvalidProducerEpoch),

@@ -43,16 +43,14 @@ class Reader {
 function segmentRow(bytes) {
   const row = new Reader(bytes)
   const version = row.int(1)
-  if (version !== 3 && version !== 4) return `segment row ${version}`
+  if (version < 3 || version > 5) return `segment row ${version}`
   const flags = row.take(61)[4]
   row.list(12)
   row.list(16)
   const producers = new Reader(row.take(row.int(4)))
   row.list(32)
-  if (version === 4) {
-    row.take(8)
-    row.list(1)
-  }
+  if (version > 3) row.take(8)
+  if (version === 4) row.list(1)
   if (producers.rest > 0) {
     for (let left = producers.int(4); left > 0; left--) producers.take(24 * producers.take(39)[38])
     producers.list(16)

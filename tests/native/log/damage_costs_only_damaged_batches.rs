@@ -7,13 +7,14 @@ use std::task::{Context, Poll, Waker};
 use bytes::Bytes;
 use tabmq::log::io::{Chunk, IoOp, SegmentRow};
 use tabmq::log::{CompactionRules, LogConfig, LogOpening, PartitionLog, RecoveryReport};
-use tabmq::protocol::batch::{set_base_offset, set_leader_epoch};
+use tabmq::protocol::batch::{batches, set_base_offset, set_leader_epoch};
 use tabmq::protocol::marker::TxnMarker;
 use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
 use tabmq::storage::memory::MemoryStorage;
 use tabmq::storage::open_logs;
 use tabmq::time::{Duration, Instant};
 use tabmq::types::{LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid};
+use tabmq_log::Losses;
 
 const ID: LogId = LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(0) };
 const BATCHES: i64 = 18;
@@ -150,7 +151,7 @@ fn a_damaged_row_costs_no_record() {
     let whole = filled(&numbers);
     for SegmentRow { base, bytes } in whole.recovered().logs.remove(&ID).unwrap().rows {
         for (case, bytes) in damaged(&bytes).enumerate() {
-            let (case, is_noticed) = (format!("row {base}, damage {case}"), bytes.is_some() || base.0 == 0);
+            let (case, is_noticed) = (format!("row {base}, damage {case}"), bytes.is_some() || base.0 < 24);
             let (mut storage, rows) =
                 (whole.clone(), Vec::from_iter(bytes.map(|bytes| SegmentRow { base, bytes })));
             storage.execute(IoOp::Rewrite {
@@ -173,8 +174,8 @@ fn a_damaged_row_costs_no_record() {
     }
 }
 
-#[test]
-fn an_unreadable_row_commits_no_aborted_transaction() {
+/// Transactions of three records and a marker. Only the third is committed.
+fn with_transactions() -> (PartitionLog, MemoryStorage) {
     let (mut whole, id, epoch) = (MemoryStorage::default(), ProducerId(5), ProducerEpoch(0));
     let (mut log, _) = open(&mut whole, Offset::ZERO);
     for number in 0..30 {
@@ -189,11 +190,28 @@ fn an_unreadable_row_commits_no_aborted_transaction() {
         }
         fetch(&mut log, &mut whole, &[]);
     }
+    (log, whole)
+}
+
+#[test]
+fn an_abort_marker_that_a_compacted_segment_has_lost_is_served() {
+    let (log, storage) = with_transactions();
+    let whole =
+        log.supply(&storage.read(ID, Offset(3), 1 << 20), Offset(3), Offset(10), 1 << 20, true).unwrap();
+    let data = batches(&whole).flatten().filter(|(header, _)| !header.is_control());
+    let data = data.flat_map(|(_, range)| whole.slice(range)).collect();
+    assert_eq!(log.with_abort_markers(Offset(3), data), whole);
+    assert_eq!(log.with_abort_markers(Offset(3), whole.clone()), whole);
+}
+
+#[test]
+fn an_unreadable_or_deleted_row_commits_no_aborted_transaction() {
+    let (log, whole) = with_transactions();
     let aborted = |log: &PartitionLog| log.aborted_between(Offset::ZERO, log.log_end_offset());
-    for segment in log.segments() {
-        let (mut storage, rows) =
-            (whole.clone(), vec![SegmentRow { base: segment.base, bytes: Bytes::new() }]);
-        storage.execute(IoOp::Rewrite { log: ID, from: END, to: END, chunks: vec![], rows, gone: vec![] });
+    for (segment, copies) in log.segments().iter().flat_map(|segment| [(segment, 0), (segment, 1)]) {
+        let (mut storage, gone) = (whole.clone(), vec![segment.base]);
+        let rows = vec![SegmentRow { base: segment.base, bytes: Bytes::new() }; copies];
+        storage.execute(IoOp::Rewrite { log: ID, from: END, to: END, chunks: vec![], rows, gone });
         let storage = RefCell::new(storage);
         let opened = pin!(open_logs(&storage, Instant(0))).poll(&mut Context::from_waker(Waker::noop()));
         let Poll::Ready(Ok(mut opened)) = opened else { panic!("memory answers at once") };

@@ -114,11 +114,12 @@ test('after a power cut, consumers and backups go on, and the loss is reported u
   })
 })
 
-for (const [tier, what, brokers, change, later] of /** @type {const} */ ([
+for (const [tier, what, brokers, change, later, killed = []] of /** @type {const} */ ([
   [test, 'has a flipped bit', 1, flip, ['next']],
   [testMore, 'is cut off', 1, cut, []],
   [testMore, 'has a flipped bit before the checkpoint', 1, flip, ['a'.padEnd(900_000), 'b'.padEnd(900_000), 'c']],
   [testMore, 'has a flipped bit on all three replicas', 3, flip, ['next']],
+  [testMore, 'has a flipped bit above the high watermarks of three replicas', 3, flip, [], [1, 2, 3]],
   [testMore, 'is cut off on all three replicas', 3, cut, []],
 ]))
   tier(`a transaction is never served as committed if its abort marker ${what}`, async (t) => {
@@ -128,6 +129,7 @@ for (const [tier, what, brokers, change, later] of /** @type {const} */ ([
     await transact(cluster, 'commit', 'first')
     await transact(cluster, 'abort', 'cancelled', 'cancelled too')
     if (later.length > 0) await transact(cluster, 'commit', ...later)
+    await Promise.all(killed.map((id) => cluster.kill(id)))
     await cluster.close()
     damage(options.dataDir, 'cancelled', atAbort(change))
     const committed = ['first', ...later.map((value) => value.trim()), 'last']
@@ -153,6 +155,55 @@ for (const [tier, what, brokers, change, later] of /** @type {const} */ ([
     await check(restored)
     assert.deepEqual(cluster.losses(), [])
   })
+
+test('a withheld transaction replaces no value in a compaction, nor in that of its backup', async (t) => {
+  t.mock.method(console, 'warn', () => {})
+  const options = optionsOf(t, 1)
+  Object.assign(options.config, { 'log.cleaner.backoff.ms': 20 })
+  const first = await open(t, options)
+  await transact(first, 'commit', 'first')
+  // The same key as that of the committed record.
+  await transact(first, 'abort', 'first ', 'cancelled')
+  await transact(first, 'commit', 'next')
+  await first.close()
+  damage(options.dataDir, 'cancelled', atAbort(flip))
+
+  const [cluster, restored] = [await open(t, options), await open(t, { brokers: 1, config: options.config })]
+  const configs = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
+  const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
+  await cluster
+    .kafka()
+    .admin()
+    .alterConfigs({ validateOnly: false, resources: [{ type: 2, name: 'orders', configEntries }] })
+  for (const one of [cluster, restored]) {
+    if (one === restored) await restored.restore(await cluster.snapshot())
+    let isCompacted = false
+    one.on('event', (event) => void (isCompacted ||= event.type === 'logCompacted' && event.topic === 'orders'))
+    await until('records are removed', () => transact(one, 'commit', 'last').then(() => isCompacted))
+    assert.deepEqual(await consumed([...(await one.listen({ port: 0 }))]), ['first', 'next', 'last'])
+  }
+})
+
+test('a write to a truncated file stops its broker, and a read reports the loss', async (t) => {
+  t.mock.method(console, 'warn', () => {})
+  const options = optionsOf(t, 1)
+  const cluster = await open(t, options)
+  const producer = cluster.kafka({ logLevel: 0 }).producer()
+  // After a restart, these are too large to be in memory.
+  for (const value of ['first', 'early', 'late', 'newest']) await sendTo(producer, 'orders', value.padEnd(100_000))
+  await cluster.stop(1)
+  await cluster.start(1)
+  await sendTo(producer, 'orders', 'last')
+  damage(options.dataDir, 'early', cut)
+  assert.ok(!(await consumed([...(await cluster.listen({ port: 0 }))])).includes('early'))
+  await until('the loss is listed', () => cluster.losses()[0]?.from === 1)
+
+  const sent = sendTo(producer, 'orders', 'more')
+  await until('the broker stops', () => /data was deleted/.test(cluster.brokers()[0].reason))
+  await cluster.start(1)
+  await Promise.allSettled([sent])
+  await until('the whole loss is listed', () => cluster.losses().at(-1).to === 5)
+})
 
 testMore('a damaged batch of records costs its transaction nothing else', async (t) => {
   t.mock.method(console, 'warn', () => {})

@@ -233,7 +233,8 @@ export default {
   'error.corrupt': 'a batch is corrupt: {cause}',
   'error.gap': 'the next batch begins at {found}',
   'error.metadataDamaged': 'its metadata is damaged, so it is fetching a copy from the other brokers',
-  'error.recordsMissing': 'log {log} lacks offsets {from}..{to} (copies: {copies}, hole: {stays})',
+  'error.recordsMissing':
+    'log {log} lacks the records from offset {from} up to {to}, which are lost if {copies} of its replicas lack them (permanent gap: {stays})',
   'error.lossNotAccepted': 'The cluster has reported lost records, and the loss has not been accepted.',
   'error.onlyReplicaLost': 'the only replica was in its lost storage, so the partition starts empty',
   'error.storageEmpty': 'its storage is empty, so it fetches its data from the other brokers',

@@ -220,7 +220,8 @@ export default {
   'error.corrupt': '배치가 손상됨: {cause}',
   'error.gap': '다음 배치가 {found}에서 시작함',
   'error.metadataDamaged': '메타데이터가 손상되어 다른 브로커에서 다시 가져옴',
-  'error.recordsMissing': '로그 {log}에 오프셋 {from}..{to} 없음 (복사본: {copies}, 빈 구간: {stays})',
+  'error.recordsMissing':
+    '로그 {log}에 오프셋 {from}부터 {to} 전까지의 레코드가 없으며, 레플리카 {copies}개에 모두 없으면 유실됨 (빈 구간으로 남는지 여부: {stays})',
   'error.lossNotAccepted': '클러스터가 레코드 유실을 보고했으며, 아직 수락되지 않았습니다.',
   'error.onlyReplicaLost': '유일한 레플리카가 있던 저장소가 없어져 파티션이 빈 상태로 시작됨',
   'error.storageEmpty': '저장소가 비어 있어 다른 브로커에서 데이터를 다시 가져옴',
