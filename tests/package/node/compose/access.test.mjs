@@ -225,6 +225,7 @@ test('a service does without a missing file only if it shows no login, and only 
     }
   for (const keys of [{ volumes: ['named:/opt/activemq/conf'] }, { env_file: [{ path: 'gone', required: false }] }])
     assert.equal(outcome(jms(keys), true), 'open')
+  assert.equal(outcome(k({}, { env_file: 'gone', ...gone('/etc/kafka/jaas.conf') }), false), 'closed')
 })
 
 test(
@@ -302,6 +303,7 @@ test("a pattern, a fetch session and DescribeLogDirs don't reveal the queues' to
     return response.readInt16BE(5) === 0 && response[18] === 1 && response[19] - 1
   })
   assert.equal(topics, 1)
+  assert.doesNotMatch(String(await ask(69, 0, `00 02 02${hex('g')} 00 00`)), /[^|]__queues/, 'ConsumerGroupDescribe')
 })
 
 test('a RabbitMQ service has guest only if RabbitMQ would', (t) => {

@@ -165,14 +165,19 @@ test('undecided commands make topics, configs and queues with a warning, but giv
   const both = (n) => `${alter}${n}; rabbitmqctl set_policy p . '{"max-length":${n}}'`
   const { topics, lists, why } = withScript(t, `${CREATE} a; if is-prod; then ${both(1)}; else ${both(2)}; fi`)
   assert.deepEqual([topics, lists, why], ['a', [], IN_PART])
+  assert.equal(withScript(t, `${CREATE} a --config retention.ms=-1; is-ci && ${alter}`).topics, 'a:retention.ms=-1')
 })
 
-test('a user is added behind a check for that user, and behind no other', (t) => {
+test('a user is added behind a wait or a check for that user, and behind nothing else', (t) => {
   const add = 'rabbitmqctl add_user $U p'
   for (const [script, users] of [
     [`rabbitmqctl list_users | grep -q "^$U" || ${add}`, 'u'],
     [`if ! rabbitmqctl authenticate_user u p; then ${add}; fi`, 'u'],
     [`if rabbitmqctl list_users -q | cut -f1 | grep -qx u; then exit 0; fi; ${add}`, 'u'],
+    [`for i in $(seq 30); do curl -s mq && break; [ $i = 30 ] && exit 1; sleep 1; done; ${add}`, 'u'],
+    [`command -v rabbitmqctl || exit 1; dockerize -wait tcp://mq:5672 && ${add}`, 'u'],
+    [`set -e; w() { for i in 1 2; do curl -f mq:15672/api/overview && return 0; done; return 1; }; w; ${add}`, 'u'],
+    [`[ 01 -ne 1 ] && ${add}`, ''],
     [`rabbitmqctl list_users | grep other || ${add}`, ''],
     [`rabbitmqctl list_users | grep -v u || ${add}`, ''],
     [`rabbitmqctl list_users | grep u && ${add}`, ''],

@@ -76,6 +76,7 @@ export function tested([name, ...rest], isMounted) {
   const [a, operator, b, more] = rest.slice(Number(rest[0] === '!'), name === 'test' ? undefined : -1)
   /** @type {boolean | undefined} */ let holds
   if (more || rest.join().includes(UNKNOWN)) return undefined
+  if (/^-(eq|ne)$/.test(operator) && ![a, b].every((one) => /^(0|[1-9]\d*)$/.test(one))) return undefined
   if (/^-[nz]$/.test(a) && b === undefined) holds = (a === '-z') === !operator
   else if (/^([!=]?=|-eq|-ne)$/.test(operator) && !/[*?[]/.test(b)) holds = (a === b) !== /!|ne/.test(operator)
   // Data volumes are not used, so Kafka's folder is never formatted.

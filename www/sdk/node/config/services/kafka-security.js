@@ -159,10 +159,11 @@ function doubtsAbout({ config, configs, commands, service, doubts = [], gaps = [
       ? 'its broker has SASL or TLS, and tabmq reads KAFKA_LISTENERS instead of the old KAFKA_PROTOCOL_NAME and KAFKA_ADVERTISED_PROTOCOL_NAME'
       : "its broker has settings for SASL or TLS, but tabmq can't tell for which listener"
   const allGaps = [...(service?.gaps ?? []), ...gaps, ...missing.map((path) => `its mounted ${path} is missing`)]
+  const hasSecrets = Boolean(service?.files.targets.some((path) => /jaas|\.(jks|p12)$/.test(path)))
   return [
     ...(service?.doubts ?? []),
     ...doubts,
-    ...closingGaps(allGaps, { ...setup, isSecured: setup.isSecured || hasSettings }),
+    ...closingGaps(allGaps, { ...setup, isSecured: setup.isSecured || hasSettings || hasSecrets }),
     ...(isHidden ? [hidden] : []),
   ].slice(0, 1)
 }

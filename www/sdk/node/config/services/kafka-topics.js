@@ -51,8 +51,15 @@ export function withCommands(known, services) {
         form: JSON.stringify([numPartitions, replicationFactor, configEntries]),
       }),
     ),
+    ...[...known, ...created].flatMap(({ topic, configEntries = [] }) =>
+      configEntries.map((config) => ({ key: `${topic} ${config.name}`, form: config.value })),
+    ),
     ...altered.flatMap(({ words, name, configs, isUndecided }) =>
-      isUndecided ? configs.map((config) => ({ words, key: `${name} ${config.name}`, form: config.value })) : [],
+      configs.map((config) => ({
+        words: isUndecided ? words : undefined,
+        key: `${name} ${config.name}`,
+        form: config.value,
+      })),
     ),
   ])
   const topics = [...known, ...created.filter(({ commands = [] }) => !disputed.has(commands[0]))]
