@@ -4,7 +4,7 @@ import { ENGINES, openWholeChromium, startSite, temporaryProfile, until } from '
 import { killerOf } from '../../support/processes.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
-const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 1)
+const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 2)
 
 for (const engine of ENGINES)
   for (let round = 0; round < ROUNDS; round++) {

@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { rename } from '../../../www/sdk/node/folder/rename.js'
-import { open, sendTo, until } from '../../support/node.mjs'
+import { open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { scratch } from './folder-tools.mjs'
 
 const remove = (path) => fs.rmSync(path, { recursive: true, maxRetries: 5 })
@@ -48,6 +48,16 @@ test('an idle broker stops when its folder is deleted, and does not start in its
   await assert.rejects(cluster.start(1), /the data folder was deleted/)
   await cluster.close()
   assert.equal(fs.existsSync(dataDir), false)
+})
+
+test('a command whose folder was deleted exits with 1', async (t) => {
+  const dataDir = join(scratch(t), 'data')
+  const { child, printed, closed } = tabmq(t, '--brokers', '1', '--port', '0', '--data-dir', dataDir)
+  await until('it is ready', () => /ready/.test(printed.out))
+  remove(dataDir)
+  await until('it has noticed', () => /were deleted or moved/.test(printed.err))
+  child.kill()
+  assert.equal((await closed)[0], 1)
 })
 
 test("a folder with only Windows' own files counts as empty", async (t) => {

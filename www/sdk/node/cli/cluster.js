@@ -222,6 +222,7 @@ async function runCluster() {
   const control = controlAccess([kafkaRealm, access.realm ?? []].flat(), flags)
   if (controlPort !== null && control.warning) console.warn(`tabmq: ${printable(control.warning)}`)
   cluster.on('event', (event) => {
+    if (event.type === 'workerState' && event.facts.coded?.code === 'storedDeleted') process.exitCode = 1
     // The package itself warns of storage.
     if (event.type === 'workerState' && event.facts.state === 'crashed' && !isOfStorage(event.facts.coded))
       console.error(`tabmq: broker ${event.broker} has crashed: ${event.facts.reason}`)
