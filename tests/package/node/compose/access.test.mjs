@@ -225,7 +225,7 @@ test('a service does without a missing file only if it shows no login, and only 
     }
   for (const keys of [{ volumes: ['named:/opt/activemq/conf'] }, { env_file: [{ path: 'gone', required: false }] }])
     assert.equal(outcome(jms(keys), true), 'open')
-  assert.equal(outcome(k({}, { env_file: 'gone', ...gone('/etc/kafka/jaas.conf') }), false), 'closed')
+  assert.equal(outcome({ ...k(), env_file: 'gone', ...gone('/etc/kafka/jaas.conf') }, false), 'closed')
 })
 
 test(
