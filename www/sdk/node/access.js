@@ -154,7 +154,8 @@ export function controlAccess(ofFile, { users, insecure }) {
   }
   const who = ofFile.map((realm) => `${realm.users ? 'a user' : 'an administrator'} of ${realm.name}`).join(' and ')
   const isHard = ofFile.length > 1 || ofFile.some((realm) => realm.users && Object.keys(realm.users).length === 0)
-  const help = 'Use --user to give it a login, or --insecure-ports to open it without one'
+  const help =
+    "Use --user to replace the file's logins on all ports, or --insecure-ports to open this one without a login"
   const state = insecure ? 'is open without a login' : `admits only a login that is ${who}. ${help}`
   return {
     realms: isHard && insecure ? [] : ofFile,

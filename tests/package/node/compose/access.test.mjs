@@ -435,6 +435,10 @@ testMore("the default user's change and deletion last until the file gives it an
   await assertOnly(undefined)
   await assertOnly(undefined, 'next.yml')
   assert.ok(await GETS_IN.AMQP(run.at['mq AMQP'], 'rob:next'))
+  // As after --load, nothing tells which password is newer.
+  rmSync(join(folder, 'data', 'file-users-1.txt'))
+  await assertOnly('rob:next')
+  await until('it warns', () => run.printed.err.includes('replaces the stored one of the user rob'))
 })
 
 testMore('a RabbitMQ with only TLS gets no plain port, and checks client certificates', async (t) => {

@@ -23,7 +23,11 @@ export async function run(args) {
     return refuse(error.name === 'TabmqClusterInUseError' ? running : error.message, 1)
   })
   for (const line of lossLines(losses)) console.log(line)
-  console.log(losses.length > 0 ? 'The loss is accepted.' : 'The cluster has reported no loss that is not accepted.')
+  console.log(
+    losses.length > 0
+      ? 'The loss is accepted.'
+      : 'No reported loss is waiting to be accepted. This command does not look for damage.',
+  )
 }
 
 /** @param {string} dataDir */

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { hasPassword } from '../config/services/rabbitmq-definitions.js'
 import { readText } from '../config/text-files.js'
 import { rename } from '../folder/rename.js'
+import { printable } from './arguments.js'
 
 /** @typedef {import('../config/services/queue-service.js').FileUser} FileUser */
 
@@ -18,9 +19,9 @@ import { rename } from '../folder/rename.js'
  * @param {boolean} isNew the queue server has begun without a journal
  */
 export async function keepChangedUsers(queues, users, folder, isNew) {
-  if (folder === undefined || users.length === 0) return async () => {}
-  const file = join(folder, 'file-users-1.txt')
-  const [salt = randomUUID(), ...created] = (!isNew && readText(file)?.split('\n')) || []
+  if (users.length === 0) return async () => {}
+  const file = folder && join(folder, 'file-users-1.txt')
+  const [salt = randomUUID(), ...created] = (!isNew && file && readText(file)?.split('\n')) || []
   const hashes = users.map((user) => scryptSync(JSON.stringify(user), salt, 16, { N: 1024 }).toString('hex'))
   const paths = users
     .filter((_, at) => created.includes(hashes[at]))
@@ -34,15 +35,18 @@ export async function keepChangedUsers(queues, users, folder, isNew) {
     return response.status === 404 ? undefined : response.body
   }
 
-  // A folder of 0.4.0 has no such file. A new salt for the same password would look like a change to `migrate`.
+  // A snapshot and a folder of 0.4.0 have no such file. A new salt for the same password would look like a change to `migrate`.
   for (const { name, password } of isNew || created.length > 0 ? [] : users) {
     const path = `/api/users/${encodeURIComponent(name)}`
-    if (hasPassword(JSON.parse((await call('GET', path)) ?? '{}'), password)) paths.push(path)
+    const stored = await call('GET', path)
+    if (stored && !hasPassword(JSON.parse(stored), password))
+      console.warn(`tabmq: the compose file's password replaces the stored one of the user ${printable(name)}`)
+    else if (stored && file) paths.push(path)
   }
   const before = await Promise.all(paths.map((path) => call('GET', path)))
   return async () => {
     for (const [at, path] of paths.entries()) await call(before[at] ? 'PUT' : 'DELETE', path, before[at])
-    if (hashes.join() === created.join()) return
+    if (!file || hashes.join() === created.join()) return
     writeFileSync(`${file}.new`, [salt, ...hashes].join('\n'), { mode: 0o600, flush: true })
     rename(`${file}.new`, file)
   }
