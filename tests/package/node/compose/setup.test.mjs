@@ -195,6 +195,9 @@ test('a password that a script may change closes the ports, unless it stays the 
     [ensure('u'), ensure('guest'), 'is-prod && rabbitmqadmin import /in/users.json'].map(doubtsOf),
     [0, 1, 1],
   )
+  assert.equal(doubtsOf('CTL=$(which rabbitmqctl); $CTL delete_user guest'), 1)
+  assert.equal(withScript(t, 'su rabbitmq -c "rabbitmqctl delete_user guest"').queueServices[0].admitsGuest, false)
+  assert.match(withScript(t, 'sh /in/gone.sh').warnings.join(), /gone.sh of init, which is missing/)
 })
 
 test('a shovel that names its own service is local, also after --user has replaced its login', (t) => {

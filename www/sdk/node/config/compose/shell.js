@@ -25,7 +25,7 @@ const EXPANSION = String.raw`${SUBSTITUTION}|${BRACED}|\$(?:\d|[@*#?]|\w+)`
 const PART = new RegExp(String.raw`${QUOTED}|\\.|\$'[^']*'|${EXPANSION}|[^'"\\$\x60]+|.`, 'gs')
 const IN_QUOTES = new RegExp(String.raw`\\[\n"\\$\x60]|${EXPANSION}`, 'gs')
 const ASSIGNMENT = /^(\w+)(\[[^\]]*\])?(\+?)=(.*)$/s
-const SHELL = /(^|\/)(ba|a|da|z)?sh$/
+const SHELL = /(^|\/)((ba|a|da|z)?sh|su)$/
 /** The word that ends each block. */
 const ENDS = new Map(
   Object.entries({ for: 'done', while: 'done', until: 'done', if: 'fi', case: 'esac', '{': '}', '(': ')' }),

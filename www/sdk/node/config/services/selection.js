@@ -61,7 +61,9 @@ export function selectServices(services, profiles, warn) {
         warn(
           `ignored the script ${path.replaceAll(UNKNOWN, '…')} of ${service.name}, which is not among its mounted files`,
         )
-    }
+    } else if (roles.get(service) === 'other')
+      for (const path of service.unread.filter((one) => one.startsWith('/') && service.files.locate(one).source))
+        warn(`ignored the script ${path.replaceAll(UNKNOWN, '…')} of ${service.name}, which is missing`)
   }
   return { roles, skipped }
 }

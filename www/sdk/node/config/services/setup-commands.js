@@ -39,6 +39,8 @@ export function changeOf(words) {
   }
   if (words.some((word) => word.endsWith(UNKNOWN)) && words.includes('--create') && words.includes('--topic'))
     return 'kafka-topics --create'
+  if (names[0]?.includes(UNKNOWN) && names.some((name) => /^[a-z]+_(user|password|permissions)$/.test(name)))
+    names.unshift('rabbitmqctl')
   // Redpanda's image has rpk as its entrypoint.
   if (/^(topic|acl|security|cluster)\b/.test(words[0])) names.unshift('rpk')
   const at = names.findIndex((name) => TOOLS.some(([tool]) => tool.test(name)))
