@@ -36,20 +36,20 @@ export function controlLogins({ realms, openRoutes, advice }, queues) {
   return async (authorization, route) => {
     const login = loginOf(authorization)
     for (const admits of openRoutes.includes(route) ? [] : checks)
-      if (!login || !(await admits(login))) throw new Refusal(401, advice)
+      if (!login || !(await admits(login, route))) throw new Refusal(401, advice)
   }
 }
 
 /**
  * Who has killed the brokers must be able to start them, so a server's last answer holds while it gives none.
- * @param {Check} check @returns {(login: Login) => Promise<boolean>}
+ * @param {Check} check @returns {(login: Login, route: string) => Promise<boolean>}
  */
 function remembering(check) {
   /** @type {Map<string, Login>} */ const admitted = new Map()
-  return async (login) => {
+  return async (login, route) => {
     const own = digest(`${login.user}:${login.password}`).toString('hex')
-    // This request may kill the brokers, so it is the last chance to learn that another login was revoked.
-    const updates = [...new Map(admitted).set(own, login)].map(async ([key, one]) => {
+    // A POST may kill the brokers, so it is the last chance to learn that another login was revoked.
+    const updates = [...new Map(route.startsWith('POST') ? admitted : []).set(own, login)].map(async ([key, one]) => {
       const ended = new AbortController()
       const timer = setTimeout(() => ended.abort(), CHECK_MS)
       const answer = await Promise.race([check(one, ended.signal), once(ended.signal, 'abort')]).catch(() => {})
