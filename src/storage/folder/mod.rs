@@ -212,9 +212,9 @@ impl Folder {
         let (log, replaces) = (change.log, change.deletes());
         let end_before = self.last_extent(log).map(|last| (last.file, last.end));
         self.place(change, &mut additions)?;
-        for Addition { file, at, .. } in &additions {
-            files::check_size(&mut *self.files, *file, (*at).into())?;
-        }
+        // A truncated file is still written, so that the next start finds a hole and not a torn write.
+        let sizes =
+            additions.iter().try_for_each(|it| files::check_size(&mut *self.files, it.file, it.at.into()));
         let result = self
             .add(&additions, replaces || log.topic_id == TopicId::METADATA)
             .and_then(|()| self.commit(&changes));
@@ -237,7 +237,7 @@ impl Folder {
             self.overlong.retain(|(file, _)| *file != last.file);
             self.overlong.push((last.file, last.end));
         }
-        result
+        sizes.and(result)
     }
 
     fn last_extent(&self, log: LogId) -> Option<Extent> {

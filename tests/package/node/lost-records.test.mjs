@@ -205,6 +205,20 @@ test('a write to a truncated file stops its broker, and a read reports the loss'
   await until('the whole loss is listed', () => cluster.losses().at(-1).to === 5)
 })
 
+test('the newest record is reported as lost if its file is truncated before the next write', async (t) => {
+  t.mock.method(console, 'warn', () => {})
+  const options = optionsOf(t, 1)
+  const cluster = await open(t, options)
+  const producer = cluster.kafka({ logLevel: 0 }).producer()
+  for (const value of ['first', 'newest']) await sendTo(producer, 'orders', value)
+  damage(options.dataDir, 'newest', cut)
+  const sent = Promise.allSettled([sendTo(producer, 'orders', 'more')])
+  await until('the broker stops', () => /data was deleted/.test(cluster.brokers()[0].reason))
+  await cluster.start(1)
+  await sent
+  await until('the loss is listed', () => cluster.losses()[0]?.from === 1)
+})
+
 testMore('a damaged batch of records costs its transaction nothing else', async (t) => {
   t.mock.method(console, 'warn', () => {})
   const options = optionsOf(t, 1)

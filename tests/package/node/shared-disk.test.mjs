@@ -24,7 +24,7 @@ async function running(t) {
   const cluster = await open(t, { dataDir, brokers: 1, config: {} })
   const producer = cluster.kafka({ logLevel: 0 }).producer()
   await sendTo(producer, 'orders', 'one')
-  const isWarned = () => warn.mock.calls.some((call) => /were deleted or moved/.test(call.arguments[0]))
+  const isWarned = () => warn.mock.calls.some((call) => /were deleted, moved/.test(call.arguments[0]))
   const stopped = () =>
     until('the broker stops', () => /data was deleted/.test(cluster.brokers()[0].reason) && isWarned())
   return { dataDir, cluster, producer, stopped }
@@ -55,7 +55,7 @@ test('a command whose folder was deleted exits with 1', async (t) => {
   const { child, printed, closed } = tabmq(t, '--brokers', '1', '--port', '0', '--data-dir', dataDir)
   await until('it is ready', () => /ready/.test(printed.out))
   remove(dataDir)
-  await until('it has noticed', () => /were deleted or moved/.test(printed.err))
+  await until('it has noticed', () => /were deleted, moved/.test(printed.err))
   child.kill()
   assert.equal((await closed)[0], 1)
 })

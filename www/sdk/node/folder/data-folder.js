@@ -196,7 +196,9 @@ export class DataFolder {
 
   warnOfDeletion() {
     if (!this.#hasWarned)
-      console.warn(`tabmq: files in the data folder ${this.#path} were deleted or moved, so their brokers have stopped`)
+      console.warn(
+        `tabmq: files in the data folder ${this.#path} were deleted, moved or truncated, so their brokers have stopped`,
+      )
     this.#hasWarned = true
   }
 
