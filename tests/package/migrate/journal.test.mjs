@@ -111,6 +111,18 @@ test('queues go on where they were, also after interruptions, and a rerun brings
   assert.deepEqual(await drain(served, 'orders'), ['7', '8', '9', '10'])
 })
 
+test("a later snapshot replaces an earlier one's queues once the journal is deleted, as the refusal says", async (t) => {
+  const { source, target, channel, run, serve, ack } = await sides(t)
+  await publish(channel, 'orders', numbers(3))
+  await run({ from: await source.cluster.snapshot() })
+  await ack('orders', 1)
+  const from = await source.cluster.snapshot()
+  await assert.rejects(run({ from }), /queues of another source or snapshot.*delete the topic __queues on the target/)
+  await target.admin.deleteTopics({ topics: ['__queues'] })
+  await run({ from })
+  assert.deepEqual(await drain(await channelOf(t, await serve()), 'orders'), ['1', '2'])
+})
+
 testMore("a release's snapshot moves with all kinds of queues, also where a policy refuses configs", async (t) => {
   const target = await side(t, { config: { 'log.message.timestamp.before.max.ms': 60_000 } })
   // The restore of the snapshot creates the topic, too, but with a timestamp type.

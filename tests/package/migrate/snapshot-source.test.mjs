@@ -8,7 +8,8 @@ import { NOTHING, contentsOf, recordsOf } from '../../support/contents.mjs'
 import { fromRoot, sendTo } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { flipped } from '../files/tools.mjs'
-import { scratch } from '../node/folder-tools.mjs'
+import { contentsOf as bytesIn, scratch } from '../node/folder-tools.mjs'
+import { side } from './clusters.mjs'
 import { TMPDIR, inProcess, openOne, temporaryFolders, valuesIn } from './source-tools.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
@@ -49,6 +50,39 @@ test('a snapshot is the same source as bytes, as a file and packed again, and on
     ({ plan }) => plan?.conflicts[0].name === 'orders',
   )
   assert.deepEqual([await valuesIn(to, 'orders'), temporaryFolders()], [['first', 'second', 'third'], []])
+})
+
+test("a later snapshot and its cluster advance a group, but replace no application's offset", async (t) => {
+  const [source, target] = await Promise.all([side(t), side(t)])
+  const move = async (from) => {
+    await migrate({ from, to: target.cluster })
+    return (await target.committed('billing', 'orders')).offset
+  }
+  await source.send('orders', 'a', 'b')
+  await source.commit('billing', 'orders', 1)
+  const first = await source.cluster.snapshot()
+  await move(first)
+  await source.commit('billing', 'orders', 2)
+  assert.equal(await move(await source.cluster.snapshot()), '2')
+  await assert.rejects(move(first), /nothing was written:\n.*snapshot has set a later offset \(2 in orders-0\)/)
+  await source.send('orders', 'c')
+  await source.commit('billing', 'orders', 3)
+  assert.equal(await move(source.cluster), '3')
+  await target.commit('billing', 'orders', 1)
+  await assert.rejects(move(source.cluster), /it has its own offset on the target/)
+})
+
+test('the holes of a salvaged snapshot are named, and need no allowLoss', async (t) => {
+  const dataDir = scratch(t)
+  const cluster = await shop(t, { dataDir })
+  for (const value of ['ruined', 'last']) await sendTo(cluster.kafka().producer(), 'orders', value)
+  await cluster.close()
+  for (const [name, bytes] of bytesIn(dataDir))
+    if (bytes.includes('ruined')) fs.writeFileSync(join(dataDir, name), flipped(bytes, bytes.indexOf('ruined')))
+  const from = /** @type {Uint8Array} */ ((await salvage({ dataDir })).file)
+  const { warnings, copied } = await migrate({ from, to: await openOne(t) })
+  assert.match(warnings.join(), /The salvaged snapshot lacks .*: orders-0, offsets 2 to 2/)
+  assert.equal(copied.records, 3)
 })
 
 testMore('a damaged snapshot is refused before anything is written', async (t) => {

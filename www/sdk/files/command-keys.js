@@ -6,6 +6,8 @@ export const WRITE = Symbol.for('tabmq.writeSnapshot')
 export const OUTLASTED = Symbol.for('tabmq.outlasted')
 /** An option of `restore`: a function that gets the topics that are left with retention.ms=-1. */
 export const KEPT_FOREVER = Symbol.for('tabmq.keptForever')
+/** An option of `restore`: a function that is called if salvage has listed the snapshot's holes. */
+export const SALVAGED = Symbol.for('tabmq.salvaged')
 export const FILES = Symbol.for('tabmq.snapshotFiles')
 
 /** The files of a snapshot that stay on the disk, for `restore` in place of the .zip. Their checksums are checked. */

@@ -21,12 +21,17 @@ export function merged(holes) {
 }
 
 /** @param {string} what lacks them @param {Hole[]} holes */
-export function warnOfHoles(what, holes) {
+export function lackOf(what, holes) {
   const places = holes
     .slice(0, NAMED_MAX)
     .map(
       ({ topic, partition, from, to }) => `${topic}-${partition}, offsets ${from} ${to ? `to ${to - 1}` : 'and later'}`,
     )
   if (holes.length > NAMED_MAX) places.push(`${holes.length - NAMED_MAX} more ranges`)
-  if (holes.length > 0) console.warn(`tabmq: ${what} lacks records that were lost to damage: ${places.join('; ')}`)
+  return `${what} lacks records that were lost to damage: ${places.join('; ')}`
+}
+
+/** @param {string} what lacks them @param {Hole[]} holes */
+export function warnOfHoles(what, holes) {
+  if (holes.length > 0) console.warn(`tabmq: ${lackOf(what, holes)}`)
 }

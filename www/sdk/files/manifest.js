@@ -14,12 +14,12 @@
 //
 // Version 4 also has "positions": [{ "queue": 7, "topic": "orders", "partition": 0, "offset": 7 }] (positions.js).
 // Versions 5 and 6 have the same fields, and a journal of queues that may have version 2 or 3.
-// Salvage writes version 6, or 3 without a journal, which more releases read.
+// Unless records are missing, salvage writes version 6, or 3 without a journal, which more releases read.
 //
 // Version 7 also has "missing": [{ "topic": "orders", "partition": 0, "from": 5, "to": 7 }], the offsets that the cluster had
 // lost to damage. Each topic also has "inherited" (inherited-configs.js) and "discarded": the paths of files that were already
 // written when the log start offset overtook the export. A restore ignores those files. It may have "outlasted":
-// the compacted topics whose export took longer than their delete.retention.ms.
+// the compacted topics whose export took longer than their delete.retention.ms. Salvage adds "salvaged": true.
 //
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
@@ -44,7 +44,8 @@ const FIELDS = [
  * @typedef {{ group: string, type: 'consumer' | 'share', configs: Record<string, string>, offsets: Record<string,
  *   Record<string, number>>, metadata: Record<string, Record<string, string>> }} GroupEntry
  * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[],
- *   positions: import('./positions.js').Position[], missing?: import('./holes.js').Hole[], outlasted?: string[] }} Manifest
+ *   positions: import('./positions.js').Position[], missing?: import('./holes.js').Hole[], outlasted?: string[],
+ *   salvaged?: boolean }} Manifest
  * @typedef {import('./topic-files.js').Files} Files
  */
 
@@ -137,7 +138,8 @@ export function parseManifest(bytes) {
   const known = FIELDS[Math.min(found.version, 3) - 1]
   const since = (/** @type {number} */ version, /** @type {string[]} */ ...names) =>
     found.version >= version ? names : []
-  const newer = [...since(4, 'positions'), ...since(7, 'missing'), ...(found.outlasted ? since(7, 'outlasted') : [])]
+  const optional = ['outlasted', 'salvaged'].filter((name) => found[name])
+  const newer = [...since(4, 'positions'), ...since(7, 'missing', ...optional)]
   const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups', ...newer])
   /** The number of partitions of each topic. @type {Map<string, number>} */
   const counts = new Map()
@@ -198,7 +200,9 @@ export function parseManifest(bytes) {
   })
   const outlasted = list(fields.outlasted ?? [], 'outlasted')
   if (!outlasted.every((topic) => counts.has(topic))) throw failure('outlasted', 'wrong')
+  if (fields.salvaged && fields.salvaged !== true) throw failure('salvaged', 'wrong')
   return {
+    ...(fields.salvaged && { salvaged: true }),
     ...(outlasted.length > 0 && { outlasted }),
     name: text(fields.name, 'name'),
     brokers: whole(fields.brokers, 'brokers'),

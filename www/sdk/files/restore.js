@@ -13,7 +13,7 @@ import {
 import { sleep } from '../platform/index.js'
 import { unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
-import { FILES, KEPT_FOREVER } from './command-keys.js'
+import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
 import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
 import { configsToRestore } from './inherited-configs.js'
@@ -46,7 +46,8 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
 /**
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
  * @param {Uint8Array & { [FILES]?: Topic['files'] }} file or an `UnpackedSnapshot`
- * @param {import('../index.js').SnapshotOptions & { [KEPT_FOREVER]?: (topics: string[]) => void }} given
+ * @param {import('../index.js').SnapshotOptions & { [KEPT_FOREVER]?: (topics: string[]) => void,
+ *   [SALVAGED]?: () => void }} given
  * @param {import('./snapshot.js').HoldQueues} holdQueues
  * @param {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
  * @param {import('./unfinished.js').UnfinishedRestores} unfinished
@@ -103,6 +104,7 @@ export function restore(cluster, file, given, holdQueues, startTopics, unfinishe
         await commit()
         const kept = topics.filter(({ configs }) => !configs['retention.ms']).map(({ topic }) => topic)
         if (kept.length > 0) given[KEPT_FOREVER]?.(kept)
+        if (manifest.salvaged) given[SALVAGED]?.()
         const { missing = [], outlasted } = manifest
         warnOfHoles('the snapshot', missing)
         warnOfOutlasted('the snapshot', outlasted ?? [])

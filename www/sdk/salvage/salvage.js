@@ -65,7 +65,10 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
   }
   /** @type {Found} */
   const { missing, warnings, ...contents } = withoutMaps(await salvageStored(stored.brokers, io))
-  const manifest = written({ name, brokers: stored.brokers.length, ...contents })
+  const losses = lossesIn(stored.catalog)
+  const isOwn = (/** @type {Found['missing'][0]} */ gap) => !losses.some((loss) => covers(loss, { to: null, ...gap }))
+  const holes = [...missing.filter(isOwn), ...losses]
+  const manifest = manifestOf({ name, brokers: stored.brokers.length, ...contents }, holes)
   for (const [path, bytes] of Object.entries(manifest)) await zip.add(path, bytes.slice())
   await zip.end()
   for (const [name, cause] of stored.failures)
@@ -80,8 +83,6 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
       ),
     )
   }
-  const losses = lossesIn(stored.catalog)
-  const isOwn = (/** @type {Found['missing'][0]} */ gap) => !losses.some((loss) => covers(loss, { to: null, ...gap }))
   if (losses.length > 0)
     warnings.push(
       coded(
@@ -99,12 +100,28 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
     topics: topics.length,
     records: counts.reduce((sum, count) => sum + count, 0),
     groups: contents.groups.length,
-    missing: [...missing.filter(isOwn), ...losses].map(({ from, to, ...place }) => ({
+    missing: holes.map(({ from, to, ...place }) => ({
       ...place,
       from: String(from),
       to: to?.toString() ?? null,
     })),
     warnings,
+  }
+}
+
+/**
+ * @param {import('../files/manifest.js').Manifest} contents
+ * @param {{ topic: string, partition: number, from: number, to?: number | null }[]} holes
+ */
+function manifestOf(contents, holes) {
+  if (holes.length === 0) return written(contents)
+  const topics = contents.topics.map((topic) => ({ ...topic, inherited: {}, discarded: [] }))
+  const missing = holes.map(({ topic, partition, from, to = null }) => ({ topic, partition, from, to }))
+  try {
+    return written({ ...contents, topics, missing, salvaged: true })
+  } catch {
+    // The holes come from damaged data, and must not cost the records. The report still lists them.
+    return written(contents)
   }
 }
 

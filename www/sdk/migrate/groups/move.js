@@ -27,6 +27,7 @@ const OR_LEAVE_OUT = 'or leave the group out with --group'
  * @typedef {import('../admins.js').Admin} Admin
  * @typedef {import('../topics/move.js').Admins} Admins
  * @typedef {{ topic: string, partition: number, offset: number, metadata: string | null }} Commit
+ * @typedef {{ offset: number, from?: unknown, replaces?: unknown }} Progress
  * @typedef {Object} Position of the group in one partition
  * @property {string} topic
  * @property {number} partition
@@ -218,33 +219,54 @@ export class GroupMove {
     if (kind && kind !== this.#kind)
       return `the target has a ${kind === 'group' ? 'consumer group' : kind} of this name. Delete it, ${OR_LEAVE_OUT}`
     const hasProgress = onTarget?.has(this.#progressGroup) ?? true
-    const recorded = await commitsOf(target, this.#progressGroup, hasProgress ? 'group' : undefined)
+    let recorded, others
+    try {
+      recorded = await progressIn(target, this.#progressGroup, hasProgress ? 'group' : undefined)
+      others = await this.#progressOfOthers(target)
+    } catch (error) {
+      if (error instanceof NewerStateError) return error.message
+      throw error
+    }
     const commits = await commitsOf(target, this.name, kind)
-    /** @type {Commit | undefined} */ let foreign
+    const { topics } = this.#shared
+    /** @type {string | undefined} */ let conflict
     for (const position of this.positions) {
-      const [record, commit] = [recorded, commits].map((all) => all.get(keyOf(position)))
-      let fields
-      try {
-        fields = fieldsOf(record?.metadata ?? null, VERSION, this.#progressGroup)
-      } catch (error) {
-        if (error instanceof NewerStateError) return error.message
-        throw error
-      }
+      const { topic, partition, from } = position
+      const key = keyOf(position)
+      const [record, commit] = [recorded.get(key), commits.get(key)]
       this.#hasBegun ||= record !== undefined
       position.replaces = commit?.offset ?? -1
-      const { topic, partition, from } = position
-      // A run from another snapshot of the same cluster has another progress group.
-      if (commit && !record && position.to < 0 && this.#shared.topics.hasCopied(topic, partition, from))
-        position.to = (await this.#shared.topics.translate(topic, partition, [from]))[0]
-      const expected = position.to >= 0 ? position.to : fields.from === from ? record?.offset : undefined
+      const isOwn = explains(record, position.replaces)
+      if (commit && !isOwn && position.to < 0 && topics.hasCopied(topic, partition, from))
+        position.to = (await topics.translate(topic, partition, [from]))[0]
+      const expected = position.to >= 0 ? position.to : record?.from === from ? record?.offset : undefined
       position.isCurrent = commit !== undefined && commit.offset === expected && commit.metadata === position.metadata
-      if (commit && !position.isCurrent && ![record?.offset, fields.replaces].includes(commit.offset))
-        foreign ??= commit
+      if (!commit || position.isCurrent || isOwn) continue
+      // Nothing tells which of two snapshots is the later one, so offsets only advance from one to another.
+      const all = [record, ...others.map((progress) => progress.get(key))]
+      const highest = Math.max(...all.map((one) => one?.offset ?? -1))
+      if (!all.some((one) => one?.offset === highest && explains(one, commit.offset)))
+        conflict ??= `it has its own offset on the target (${commit.offset} in ${key})`
+      else if (position.to >= 0 && position.to < commit.offset)
+        conflict ??= `a migration from another source or snapshot has set a later offset (${commit.offset} in ${key})`
     }
-    if (foreign)
-      return `it has its own offset on the target (${foreign.offset} in ${keyOf(foreign)}), which is not overwritten. Delete the group there, ${OR_LEAVE_OUT}`
+    if (conflict) return `${conflict}, which is not overwritten. Delete the group there, ${OR_LEAVE_OUT}`
     if (kind && this.#toSet.length > 0 && (await hasMembers(target, this.name)))
       return `it has members on the target. Stop them, ${OR_LEAVE_OUT}`
+  }
+
+  /** A cluster and each of its snapshots have their own progress groups. @param {Admin} target */
+  async #progressOfOthers(target) {
+    const { topics, onTarget } = this.#shared
+    const ids = topics.earlier.map(({ id }) => `${id}.${this.name}`).filter((id) => id !== this.#progressGroup)
+    const found = []
+    for (const id of ids)
+      try {
+        found.push(await progressIn(target, id, onTarget.get(id)))
+      } catch (error) {
+        if (error.type !== 'GROUP_AUTHORIZATION_FAILED') throw error
+      }
+    return found
   }
 
   /** @param {Admin} target @param {Position[]} positions @param {boolean} isPending */
@@ -317,6 +339,17 @@ async function commitsOf(admin, groupId, kind) {
         commits.set(keyOf({ topic, partition }), { topic, partition, offset: Number(offset), metadata })
   return commits
 }
+
+/** @param {Admin} admin @param {string} groupId of a progress group @param {Kind | undefined} kind */
+async function progressIn(admin, groupId, kind) {
+  /** @type {Map<string, Progress>} */ const progress = new Map()
+  for (const [key, { offset, metadata }] of await commitsOf(admin, groupId, kind))
+    progress.set(key, { ...fieldsOf(metadata, VERSION, groupId), offset })
+  return progress
+}
+
+/** True if that run may have left the group at this offset. @param {Progress | undefined} progress @param {number} offset */
+const explains = (progress, offset) => progress?.offset === offset || progress?.replaces === offset
 
 /** @param {Admin} admin @param {string} groupId */
 const hasMembers = (admin, groupId) =>

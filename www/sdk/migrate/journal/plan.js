@@ -194,10 +194,17 @@ class JournalStep {
   /** @param {JournalReader} to @param {boolean} hasBegun */
   async #checkTarget(to, hasBegun) {
     const { target, signal } = this.#context
-    const { isNewer, markers, hasOnlyDefaults } = to.status()
+    const { isNewer, markers, hasOnlyDefaults, isUnused } = to.status()
     if (isNewer) return this.#conflict(`a newer tabmq has written the target's. ${OR_DELETE}`)
     if (hasBegun || to.end === 0) return
-    if (markers.length > 0) return this.#conflict(`another source is being migrated into it. ${OR_DELETE}`)
+    if (markers.length > 0)
+      return this.#conflict(`a migration from another source or snapshot has not finished. ${OR_DELETE}`)
+    // This source may be the older one, which would bring back acknowledged messages.
+    if (!hasOnlyDefaults && isUnused)
+      return this.#conflict(
+        'the target has the queues of another source or snapshot, and no queue server has used them. ' +
+          `To replace them, delete the topic ${JOURNAL_TOPIC} on the target, and migrate again. To keep them, pass --no-queues`,
+      )
     if (!hasOnlyDefaults)
       return this.#conflict(`the target has queues, users or other definitions of its own. ${OR_DELETE}`)
     const isRunning = await withAdmin(target, signal, hasServer)

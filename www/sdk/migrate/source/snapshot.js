@@ -1,7 +1,7 @@
 // A snapshot as the source of a migration: it is restored into a temporary cluster.
 import { TabmqSnapshotError } from '../../base/index.js'
 import { entriesIn } from '../../zip/index.js'
-import { UnpackedSnapshot } from '../../files/index.js'
+import { SALVAGED, UnpackedSnapshot, lackOf } from '../../files/index.js'
 import { openTemporaryCluster } from './temporary-cluster.js'
 
 const NO_DEFAULTS =
@@ -23,8 +23,11 @@ export async function openSnapshotSource(snapshot, { signal, tell }) {
     const { cluster, folder, failed, close } = temporary
     if (bytes) folder?.checkRoom(bytes.length)
     const files = file && folder && new UnpackedSnapshot(await file.unpack(folder, signal))
+    // Salvage has reported its holes, and is the way to migrate a damaged folder. So they need no --allow-loss.
+    let isSalvaged = false
     const { missing = [] } = await cluster.restore(/** @type {Uint8Array} */ (files ?? bytes), {
       signal,
+      ...{ [SALVAGED]: () => (isSalvaged = true) },
       onProgress: ({ phase, topic }) =>
         tell(`${phase === 'checking' ? 'checking' : 'unpacking'} topic ${topic} of the snapshot`),
     })
@@ -33,8 +36,8 @@ export async function openSnapshotSource(snapshot, { signal, tell }) {
       ...ids,
       cluster,
       description,
-      warnings: [NO_DEFAULTS],
-      holes: missing,
+      warnings: [NO_DEFAULTS, ...(isSalvaged ? [lackOf('The salvaged snapshot', missing)] : [])],
+      holes: isSalvaged ? [] : missing,
       failed,
       check: async () => failed.throwIfAborted(),
       close,
