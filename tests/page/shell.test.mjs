@@ -55,6 +55,21 @@ test('the broker switch keeps the entry, follows the address, and survives a rel
   await goTo(page, 'cluster')
   await says(page, 'dialog', /Storage.*Clusters in this browser.*Connect ActiveMQ clients.*--stomp-port/)
 
+  // A drag across the dialog's edge leaves it open, and a click beside it closes it.
+  const inside = () => page.hover('dialog .body input')
+  const beside = () => page.mouse.move(2, 2)
+  for (const { from, to, staysOpen } of [
+    { from: inside, to: beside, staysOpen: true },
+    { from: beside, to: inside, staysOpen: true },
+    { from: beside, to: beside, staysOpen: false },
+  ]) {
+    await from()
+    await page.mouse.down()
+    await to()
+    await page.mouse.up()
+    assert.equal(await page.isVisible('dialog[open]'), staysOpen, `from ${from.name} to ${to.name}`)
+  }
+
   // The course has no switch, and its address names no broker.
   await goTo(page, 'learn')
   await becomes(state, ['Learn', '#/learn'])

@@ -61,9 +61,12 @@ export function openDialog({ title, body, wide = false }) {
     element.remove()
     settle(value)
   })
-  // Closes the dialog after a click beside it.
+  // Closes the dialog after a click beside it. A drag across its edge, as when selecting text, has the same target.
+  let isBeside = false
+  element.addEventListener('pointerdown', ({ target }) => (isBeside = target === element), { capture: true })
+  element.addEventListener('pointerup', ({ target }) => (isBeside &&= target === element), { capture: true })
   element.addEventListener('click', (event) => {
-    if (event.target === element) dialog.close()
+    if (isBeside && event.target === element) dialog.close()
   })
   document.body.append(element)
   dialog.update()
