@@ -57,10 +57,7 @@ else process.exitCode = await runAll()
 /** @returns {Promise<number>} the exit code */
 async function runAll() {
   if (!existsSync(fromRoot('dist/sdk/index.js'))) refuse('the tests need the package in dist/: run make build')
-  if (files.some(({ hasBrowser }) => hasBrowser)) {
-    findBrowsers()
-    await import('../tests/support/kafkajs/build.mjs')
-  }
+  if (files.some(({ hasBrowser }) => hasBrowser)) findBrowsers()
   // Each file has a process group of its own, which Ctrl-C does not reach.
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']))
     process.on(signal, async () => {

@@ -1,6 +1,7 @@
 // Runs the unmodified kafkajs 2.2.4 from npm with the brokers.
 import assert from 'node:assert/strict'
 import { openChromium, startSite } from '../../support/browser.mjs'
+import '../../support/kafkajs/build.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 test(

@@ -2,6 +2,7 @@
 // clients; docs/KAFKAJS.md has the reasons for the differences that are left.
 import assert from 'node:assert/strict'
 import { openChromium, startSite } from '../../support/browser.mjs'
+import '../../support/kafkajs/build.mjs'
 import { testMore } from '../../support/tiers.mjs'
 
 /** The `id` of each event is a text, as kafkajs's own types say. */

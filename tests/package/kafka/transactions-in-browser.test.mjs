@@ -1,6 +1,7 @@
 // Transactions: a program written for kafkajs sees the same with the package's own clients.
 import assert from 'node:assert/strict'
 import { openChromium, startSite } from '../../support/browser.mjs'
+import '../../support/kafkajs/build.mjs'
 import { testMore } from '../../support/tiers.mjs'
 
 const COMMITTED = 'first,outside,last'

@@ -1,4 +1,6 @@
 // Bundles the unmodified kafkajs from npm for a page: dist-test/kafkajs.js, an ES module. It uses the built package's plugin.
+// A test whose page loads the bundle imports this file.
+import { rename } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { kafkajsForEsbuild } from '../../../dist/sdk/kafkajs-plugin.js'
@@ -6,9 +8,13 @@ import { kafkajsForEsbuild } from '../../../dist/sdk/kafkajs-plugin.js'
 /** @param {string} path */
 const here = (path) => fileURLToPath(new URL(path, import.meta.url))
 
+const bundle = here('../../../dist-test/kafkajs.js')
+// Another test may be serving the bundle, so it is replaced in one step.
+const outfile = `${bundle}.${process.pid}`
+
 await build({
   entryPoints: [here('entry.mjs')],
-  outfile: here('../../../dist-test/kafkajs.js'),
+  outfile,
   bundle: true,
   format: 'esm',
   platform: 'browser',
@@ -16,3 +22,4 @@ await build({
   plugins: [kafkajsForEsbuild()],
   logLevel: 'warning',
 })
+await rename(outfile, bundle)
