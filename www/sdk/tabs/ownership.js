@@ -18,7 +18,6 @@
 import {
   KafkaJSConnectionError,
   KafkaJSNonRetriableError,
-  RELOAD_BOTH,
   RELOAD_OTHER,
   TAB_VERSION,
   TabmqClusterInUseError,
@@ -27,54 +26,24 @@ import {
   because,
   coded,
 } from '../base/index.js'
-import {
-  checkPlatform,
-  closedHere,
-  closingForMany,
-  onPageCache,
-  openFolder,
-  openModule,
-  sleep,
-} from '../platform/index.js'
+import { checkPlatform, closedHere, closingForMany, onPageCache, openFolder, openModule } from '../platform/index.js'
 import { damageWarner } from '../events/index.js'
-import {
-  Cluster,
-  READY_WAIT_MS,
-  UNCHANGED,
-  checkBrokers,
-  deleteData,
-  nextEpoch,
-  refused,
-  unmet,
-} from '../cluster/index.js'
+import { READY_WAIT_MS, UNCHANGED, checkBrokers, nextEpoch, refused, unmet } from '../cluster/index.js'
 import { hostOf } from './client-hosts.js'
+import { Deletion } from './deletion.js'
 import { Joined } from './joined-cluster.js'
-import { Guests } from './joined-tabs.js'
 import { ALONE, Visitors } from './memory-presence.js'
+import { Owning } from './owned-cluster.js'
 import { Search, whyUnshared } from './owner-discovery.js'
+import { LOCK_WAIT_MS, OwnerLock, releaseWhenTaken } from './owner-lock.js'
 import { Presence } from './presence.js'
-import { QueueRouter } from './queue-router.js'
-import { Departed } from './stale-members.js'
 import { ownerReason } from './owner-reasons.js'
 
 const otherVersion = (/** @type {string} */ sentence) => coded('otherVersion', sentence)
 
-/** The time for which a closing tab may keep the lock before the cluster counts as in use, in ms. */
-const LOCK_WAIT_MS = 1500
-/** The time in which an owner must stop before another tab takes its lock, in ms. */
-const HAND_OVER_WAIT_MS = 3000
-/** The time for which this tab waits while other tabs take over, in ms. */
-const TURN_WAIT_MS = 15000
 /** The pause before an owner that failed to start tries again, unless another tab becomes the owner, in ms. */
 const RETRY_MS = 3000
-/** The pause between two attempts of `destroy` while the owner changes, in ms. */
-const DESTROY_RETRY_MS = 20
 
-/**
- * The parts that only the owner has.
- * @typedef {{ hold: Hold | null, cluster: Cluster | null, guests: Guests | null, departed: Departed | null,
- *   router: QueueRouter }} Owning
- */
 /** @typedef {import('./presence.js').Hold} Hold */
 
 export class Ownership {
@@ -82,20 +51,17 @@ export class Ownership {
   #feed
   #name
   /** @type {WebAssembly.Module} */ #module
+  // A cluster in memory has none of these three.
   /** @type {Presence} */ #presence
+  /** @type {OwnerLock} */ #lock
+  /** @type {Deletion} */ #deletion
   /** Pages that have joined a cluster in memory. */ #visitors = new Visitors()
   /** @type {'opening' | 'owner' | 'joined' | 'waiting' | 'closed'} */ #role = 'opening'
   /** @type {Owning | null} */ #owning = null
   /** @type {Joined | null} */ #joined = null
   /** @type {Search | null} */ #search = null
-  /** Aborts this tab's wait for the lock. @type {AbortController | null} */
-  #queued = null
-  /** True while this tab takes over. Then it neither waits for the lock nor searches for an owner. */
-  #taking = false
   /** True while the page is in the back/forward cache. Then it has no locks, and waits for none. */
   #isCached = false
-  /** Called when the owner has handed over, as this tab asked. */
-  #handed = () => {}
   /**
    * Settles the promise that `createCluster` awaits.
    * @type {{ resolve: (value?: any) => void, reject: (error: any) => void } | null}
@@ -109,8 +75,6 @@ export class Ownership {
   /** Set while this tab starts the brokers, which writes to the catalog. It never rejects. @type {Promise<void> | null} */
   #starting = null
   /** Resolves when the closed cluster has released its locks. @type {Promise<void> | undefined} */ #released
-  /** @type {Promise<void> | null} */ #destroying = null
-  #isDeleting = false
   /** This tab's host, as brokers see it: see client-hosts.js. */ #host = hostOf(ALONE)
   /** Hosts of workers that have ended. Later owners need them, too. @type {string[]} */ #departed = []
   /** The cluster's stored settings, as its last owner had them. @type {import('../cluster/settings.js').Settings | null} */
@@ -160,6 +124,19 @@ export class Ownership {
     if (temporary || dataDir || storage !== 'memory') this.#feed.watch(temporary?.onEvent ?? damageWarner())
     if (storage === 'memory') return this.#own(null)
     this.#presence = new Presence(this.#name, (message) => this.#heard(message))
+    this.#lock = new OwnerLock(this.#name, this.#presence)
+    this.#deletion = new Deletion(this.#name, this.#presence, this.#lock, {
+      closed: this.closed,
+      state: () => ({
+        owning: this.#owning,
+        joined: this.#joined,
+        starting: this.#starting,
+        released: this.#released,
+        reason: this.#reason,
+      }),
+      nobody: () => this.#nobody(),
+      close: (reason) => this.#close(reason),
+    })
     this.#host = hostOf(this.#presence.id)
     await this.#presence.enter()
     this.closed.throwIfAborted()
@@ -202,10 +179,7 @@ export class Ownership {
 
   /** Becomes the owner, or fails. A tab that was just closed may keep the lock for a moment. @param {string} [why] */
   async #ownSoon(why) {
-    const signal = this.#options.wait ? this.closed : AbortSignal.timeout(LOCK_WAIT_MS)
-    const hold = await this.#presence.claim({ signal }).catch((error) => {
-      throw signal.aborted ? new TabmqClusterInUseError(this.#name, why) : error
-    })
+    const hold = await this.#lock.claimSoon(why, this.#options.wait ? this.closed : undefined)
     if (!(await this.#own(hold))) throw new TabmqClusterInUseError(this.#name)
   }
 
@@ -220,7 +194,7 @@ export class Ownership {
       return false
     }
     // A pending `takeOver` need not wait for the former owner any longer.
-    this.#handed()
+    this.#lock?.stopAsking()
     const started = this.#startBrokers(hold)
     const starting = Promise.allSettled([this.#starting, started]).then(() => {
       if (this.#starting === starting) this.#starting = null
@@ -231,13 +205,14 @@ export class Ownership {
 
   /** @param {Hold | null} hold */
   async #startBrokers(hold) {
-    const options = this.#options
     const fresh = this.#role === 'opening'
-    // Pages that join a cluster in Node use the queue server of that process.
-    const openQueues = () => this.loadQueues().then(({ module, tab }) => module.openQueues(tab))
-    const router = new QueueRouter(this.#host, hold ? undefined : openQueues)
-    /** @type {Owning} */
-    const owning = { hold, cluster: null, guests: null, departed: null, router }
+    const owning = new Owning(hold, {
+      options: this.#options,
+      feed: this.#feed,
+      host: this.#host,
+      presence: hold ? this.#presence : this.#visitors,
+      loadQueues: () => this.loadQueues(),
+    })
     this.#owning = owning
     this.#search?.stop()
     this.#joined?.end('gone')
@@ -251,27 +226,17 @@ export class Ownership {
       if (!isOurs()) return false
       this.#feed.forget()
       this.#role = 'owner'
-      owning.cluster = new Cluster({
-        options,
+      const { cluster, departed } = owning.create(this.#departed, {
         module: this.#module,
-        feed: this.#feed,
         epoch,
-        host: this.#host,
         fenced: () => this.#dethroned(owning, 'fenced'),
         dataDeleted: () => this.#dataDeleted(owning),
-        loadQueues: () => this.loadQueues(),
-      })
-      owning.departed = new Departed({
-        feed: this.#feed,
-        cluster: owning.cluster,
-        living: () => (hold ? this.#presence : this.#visitors).living(),
-        hosts: this.#departed,
       })
       if (epoch !== null) this.#epoch = epoch
-      owning.guests = this.#invite(owning.cluster, owning.departed, router, epoch ?? 0)
+      owning.invite(cluster, departed, epoch ?? 0, () => this.destroy())
       if (!fresh) this.#feed.emit({ type: 'ownerChanged', broker: null, here: true, ...ownerReason(this.#reason) })
-      await owning.cluster.open()
-      this.#settled(owning.cluster.settings)
+      await cluster.open()
+      this.#settled(cluster.settings)
       owning.guests?.ready()
       return true
     } catch (error) {
@@ -292,46 +257,6 @@ export class Ownership {
   }
 
   /**
-   * Lets other tabs join, unless the cluster is exclusive. A cluster in memory is joined only through `ui`.
-   * @param {Cluster} cluster @param {Departed} departed @param {QueueRouter} router @param {number} epoch
-   */
-  #invite(cluster, departed, router, epoch) {
-    const { hubUrl, tabs } = this.#options
-    if (tabs === 'exclusive' && this.#owning?.hold) return null
-    /** @type {Record<string, (...args: any[]) => any>} */
-    const commands = {
-      kill: (id, options) => cluster.kill(id, options),
-      stop: (id) => cluster.stop(id),
-      start: (id) => cluster.start(id),
-      acceptLoss: () => cluster.acceptLoss(),
-      addBroker: () => cluster.addBroker(),
-      decommission: (id) => cluster.decommission(id),
-      setLink: (from, to, faults) => cluster.setLink(from, to, faults),
-      listen: (options) => cluster.listen(options),
-      attach: (url) => cluster.attach(url),
-      detach: () => cluster.detach(),
-      destroy: () => this.destroy(),
-      resetUsers: () => cluster.resetUsers(),
-      folderUsage: async () => (await this.folder?.estimate()) ?? null,
-      holdQueues: (tab, mode) => router.hold(tab, mode),
-    }
-    const presence = this.#owning?.hold ? this.#presence : this.#visitors
-    const guests = new Guests({
-      presence,
-      cluster,
-      feed: this.#feed,
-      hubUrl,
-      commands,
-      router,
-      departed: (host) => departed.add(host),
-      returned: (host) => departed.delete(host),
-      epoch,
-    })
-    presence.say({ type: 'owner', epoch })
-    return guests
-  }
-
-  /**
    * Lets a page join that is not in this browser. Only for clusters in memory.
    * @param {string} page its id @param {MessagePort} port @param {Promise<void>} gone resolves when the page is gone
    */
@@ -345,10 +270,7 @@ export class Ownership {
     const owning = this.#owning
     if (!owning) return
     this.#owning = null
-    owning.router.end()
-    owning.guests?.end(reason)
-    owning.departed?.end()
-    owning.cluster?.end()
+    owning.end(reason)
     this.#reason = reason
     if (this.#role === 'owner') this.#role = this.#opening ? 'opening' : 'waiting'
   }
@@ -370,14 +292,13 @@ export class Ownership {
   }
 
   /** Stops the brokers for a tab that will take the lock. @param {string} to */
-  async #handOver(to) {
-    if (!this.#owning?.hold || this.#isDeleting) return
+  #handOver(to) {
+    if (!this.#owning?.hold || this.#deletion.hasBegun) return
     const { hold } = this.#owning
     this.#resign('handed over')
     this.#presence.say({ type: 'handedOver', to })
     this.#makeWay()
-    await Promise.race([hold.stolen, new Promise((resolve) => setTimeout(resolve, HAND_OVER_WAIT_MS))])
-    hold.release()
+    releaseWhenTaken(hold)
   }
 
   #makeWay() {
@@ -395,7 +316,7 @@ export class Ownership {
   #suspend() {
     this.#isCached = true
     this.#search?.stop()
-    this.#leaveQueue()
+    this.#lock?.leaveQueue()
     this.#joined?.end('gone')
     if (this.#owning) this.#dethroned(this.#owning, 'gone')
     this.#presence.exit()
@@ -417,9 +338,9 @@ export class Ownership {
 
   /** Waits until this tab gets the lock, or finds an owner to join. */
   #wait() {
-    if (this.#role === 'closed' || this.#taking || this.#owning || this.#isCached) return
+    if (this.#role === 'closed' || this.#lock.isTaking || this.#owning || this.#isCached) return
     this.#search?.stop()
-    this.#queue()
+    this.#lock.queue((hold) => this.#inherit(hold))
     this.#search = new Search(this.#presence, this.#options.hubUrl, {
       found: (port) => this.#join(port),
       refused: (why) => this.#turnedAway(why),
@@ -429,24 +350,6 @@ export class Ownership {
       },
       silent: () => this.#replace(null),
     })
-  }
-
-  #queue() {
-    if (this.#queued) return
-    const queued = (this.#queued = new AbortController())
-    this.#presence.claim({ signal: queued.signal }).then(
-      (hold) => {
-        if (this.#queued !== queued) return hold.release()
-        this.#queued = null
-        return this.#inherit(hold)
-      },
-      () => {},
-    )
-  }
-
-  #leaveQueue() {
-    this.#queued?.abort()
-    this.#queued = null
   }
 
   /** Becomes the owner with a lock that this tab has waited for. @param {Hold} hold */
@@ -516,7 +419,7 @@ export class Ownership {
     }
     // A tab that is still opening goes on to create a new cluster.
     if (reason === 'destroyed' && !this.#opening) return this.#close()
-    if (reason === 'silent' && !this.#taking) return this.#replace(joined.owner)
+    if (reason === 'silent' && !this.#lock.isTaking) return this.#replace(joined.owner)
     this.#wait()
   }
 
@@ -539,45 +442,13 @@ export class Ownership {
     else this.#wait()
   }
 
-  /**
-   * Takes the lock from the owner. The owner is first asked to stop, and has `HAND_OVER_WAIT_MS` for that.
-   * @param {string} [from] an owner that does not respond, and is not asked. The result is null if it is no longer
-   *   the owner, or if this tab has become the owner or has closed the cluster meanwhile
-   */
-  async #take(from) {
-    const signal = AbortSignal.timeout(TURN_WAIT_MS)
-    const turn = await this.#presence.turnToTakeOver(signal).catch((error) => {
-      throw signal.aborted
-        ? new KafkaJSConnectionError(coded('takenMeanwhile', 'Other tabs are taking the cluster over'))
-        : error
-    })
-    this.#taking = true
-    const isNeedless = () => this.closed.aborted || this.#owning !== null
-    try {
-      const owners = (await this.#presence.owners())?.filter((id) => id !== this.#presence.id) ?? []
-      if (isNeedless() || (from && !owners.includes(from))) return null
-      this.#search?.stop()
-      if (!from && owners.length > 0) await this.#askForIt(owners)
-      if (isNeedless()) return null
-      this.#leaveQueue()
-      // The owner has not responded.
-      this.#joined?.end('silent')
-      return await this.#presence.claim({ steal: true })
-    } finally {
-      this.#taking = false
-      turn.release()
-    }
-  }
-
-  /** @param {string[]} owners */
-  #askForIt(owners) {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, HAND_OVER_WAIT_MS)
-      this.#handed = () => {
-        clearTimeout(timer)
-        resolve(undefined)
-      }
-      this.#presence.say({ type: 'handOver', to: owners })
+  /** Takes the lock, unless this tab becomes the owner or closes meanwhile. @param {string} [from] a silent owner */
+  #take(from) {
+    return this.#lock.take(from, {
+      isNeedless: () => this.closed.aborted || this.#owning !== null,
+      beforeAsking: () => this.#search?.stop(),
+      // If the link is still open, the owner has not responded.
+      beforeStealing: () => this.#joined?.end('silent'),
     })
   }
 
@@ -585,18 +456,8 @@ export class Ownership {
   #heard(message) {
     switch (message.type) {
       case 'seek':
-        if (this.#isDeleting) this.#presence.say({ type: 'starting', to: message.tab })
-        else if (this.#owning?.guests && message.version !== TAB_VERSION)
-          this.#presence.say({ type: 'refused', to: message.tab, why: RELOAD_BOTH })
-        else if (this.#owning?.guests) this.#owning.guests.seek(message)
-        else if (this.#owning?.hold) {
-          const exclusive = this.#options.tabs === 'exclusive'
-          this.#presence.say(
-            exclusive
-              ? { type: 'refused', to: message.tab, why: 'it was opened there without sharing it' }
-              : { type: 'starting', to: message.tab },
-          )
-        }
+        if (this.#deletion.hasBegun) this.#presence.say({ type: 'starting', to: message.tab })
+        else this.#owning?.answerSeek(message)
         break
       case 'met':
         // An owner from before there were versions lets any tab join.
@@ -625,7 +486,7 @@ export class Ownership {
         this.#handOver(message.tab)
         break
       case 'handedOver':
-        this.#handed()
+        this.#lock?.stopAsking()
         break
     }
   }
@@ -720,7 +581,7 @@ export class Ownership {
   /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */
   async close() {
     // No other tab may get the lock while the data is half deleted.
-    if (this.#destroying) await this.#destroying.catch(() => {})
+    if (this.#deletion?.pending) await this.#deletion.pending.catch(() => {})
     this.#close()
     await this.#released
   }
@@ -730,7 +591,7 @@ export class Ownership {
     if (this.#role === 'closed') return
     const hold = this.#owning?.hold
     this.#search?.stop()
-    this.#leaveQueue()
+    this.#lock?.leaveQueue()
     this.#joined?.leave()
     this.#joined = null
     if (this.#owning) this.#resign(reason)
@@ -738,7 +599,7 @@ export class Ownership {
     this.#released = this.#release(hold)
     this.#closing.abort(error ?? this.#nobody())
     this.#opening?.reject(this.closed.reason)
-    this.#handed()
+    this.#lock?.stopAsking()
   }
 
   /** A late write of an interrupted start would fence the next owner. @param {Hold | null | undefined} hold */
@@ -754,53 +615,6 @@ export class Ownership {
       this.#close()
       return this.folder?.destroy()
     }
-    this.#destroying ??= (this.closed.aborted ? this.#destroyClosed() : this.#destroyOpen()).finally(() => {
-      this.#destroying = null
-    })
-    await this.#destroying
-  }
-
-  /** Deletes the data, or asks the owner to. If the owner is changing, it waits for the next one. @returns {Promise<void>} */
-  async #destroyOpen() {
-    const deadline = performance.now() + READY_WAIT_MS
-    while (!this.closed.aborted) {
-      while (this.#starting) await this.#starting
-      const joined = this.#joined
-      if (this.#owning?.hold) return this.#delete(this.#owning.hold)
-      if (performance.now() > deadline) throw this.#nobody()
-      if (joined) {
-        // The owner ends the link when it is done, which comes before the result.
-        await joined.call('destroy', []).catch((error) => {
-          if (this.#joined === joined) throw error
-        })
-      } else {
-        const hold = await this.#presence.claimIfFree()
-        if (hold) return this.#delete(hold)
-      }
-      await sleep(DESTROY_RETRY_MS, this.closed)
-    }
-    if (this.#reason !== 'destroyed') await this.#destroyClosed()
-  }
-
-  async #destroyClosed() {
-    await this.#released
-    const signal = AbortSignal.timeout(LOCK_WAIT_MS)
-    const hold = await this.#presence.claim({ signal }).catch((error) => {
-      throw signal.aborted ? new TabmqClusterInUseError(this.#name, 'this tab has closed it') : error
-    })
-    await this.#delete(hold)
-  }
-
-  /** @param {Hold} hold */
-  async #delete(hold) {
-    this.#isDeleting = true
-    this.#presence.say({ type: 'destroying' })
-    this.#owning?.cluster?.end()
-    try {
-      await deleteData(this.#name)
-    } finally {
-      this.#close('destroyed')
-      hold.release()
-    }
+    await this.#deletion.run()
   }
 }

@@ -1,0 +1,86 @@
+// Deletes the data of a cluster that tabs share. Only the tab with the owner's lock may do that.
+import { sleep } from '../platform/index.js'
+import { READY_WAIT_MS, deleteData } from '../cluster/index.js'
+
+/** The pause between two attempts of `destroy` while the owner changes, in ms. */
+const DESTROY_RETRY_MS = 20
+
+/** @typedef {import('./presence.js').Hold} Hold */
+/**
+ * What a deletion needs of ownership.js. The state can change at each `await`.
+ * @typedef {object} Tab
+ * @property {AbortSignal} closed
+ * @property {() => { owning: import('./owned-cluster.js').Owning | null, joined: import('./joined-cluster.js').Joined | null,
+ *   starting: Promise<void> | null, released: Promise<void> | undefined, reason: string }} state
+ * @property {() => Error} nobody
+ * @property {(reason: string) => void} close
+ */
+
+export class Deletion {
+  #name
+  #presence
+  #lock
+  #tab
+  /** The result of `run`, until it settles. @type {Promise<void> | null} */ pending = null
+  /** True once this tab has begun to delete the data itself. */ hasBegun = false
+
+  /**
+   * @param {string} name of the cluster @param {import('./presence.js').Presence} presence
+   * @param {import('./owner-lock.js').OwnerLock} lock @param {Tab} tab
+   */
+  constructor(name, presence, lock, tab) {
+    this.#name = name
+    this.#presence = presence
+    this.#lock = lock
+    this.#tab = tab
+  }
+
+  run() {
+    this.pending ??= (this.#tab.closed.aborted ? this.#destroyClosed() : this.#destroyOpen()).finally(() => {
+      this.pending = null
+    })
+    return this.pending
+  }
+
+  /** Deletes the data, or asks the owner to. If the owner is changing, it waits for the next one. @returns {Promise<void>} */
+  async #destroyOpen() {
+    const { closed, state, nobody } = this.#tab
+    const deadline = performance.now() + READY_WAIT_MS
+    while (!closed.aborted) {
+      while (state().starting) await state().starting
+      const { owning, joined } = state()
+      if (owning?.hold) return this.#delete(owning.hold)
+      if (performance.now() > deadline) throw nobody()
+      if (joined) {
+        // The owner ends the link when it is done, which comes before the result.
+        await joined.call('destroy', []).catch((error) => {
+          if (state().joined === joined) throw error
+        })
+      } else {
+        const hold = await this.#presence.claimIfFree()
+        if (hold) return this.#delete(hold)
+      }
+      await sleep(DESTROY_RETRY_MS, closed)
+    }
+    if (state().reason !== 'destroyed') await this.#destroyClosed()
+  }
+
+  async #destroyClosed() {
+    await this.#tab.state().released
+    const hold = await this.#lock.claimSoon('this tab has closed it')
+    await this.#delete(hold)
+  }
+
+  /** @param {Hold} hold */
+  async #delete(hold) {
+    this.hasBegun = true
+    this.#presence.say({ type: 'destroying' })
+    this.#tab.state().owning?.cluster?.end()
+    try {
+      await deleteData(this.#name)
+    } finally {
+      this.#tab.close('destroyed')
+      hold.release()
+    }
+  }
+}

@@ -1,0 +1,104 @@
+// The parts that only the owner has: the brokers, the links with joined tabs, and the router of the queues.
+import { RELOAD_BOTH, TAB_VERSION } from '../base/index.js'
+import { Cluster } from '../cluster/index.js'
+import { Guests } from './joined-tabs.js'
+import { QueueRouter } from './queue-router.js'
+import { Departed } from './stale-members.js'
+
+/** @typedef {ConstructorParameters<typeof Cluster>[0]} Parts */
+
+export class Owning {
+  #tab
+  /** @type {Cluster | null} */ cluster = null
+  /** @type {Guests | null} */ guests = null
+  /** @type {Departed | null} */ departed = null
+
+  /**
+   * @param {import('./presence.js').Hold | null} hold the owner's lock; null for a cluster in memory
+   * @param {Pick<Parts, 'options' | 'feed' | 'host' | 'loadQueues'> &
+   *   { presence: import('./presence.js').Presence | import('./memory-presence.js').Visitors }} tab
+   */
+  constructor(hold, tab) {
+    this.hold = hold
+    this.#tab = tab
+    // Pages that join a cluster in Node use the queue server of that process.
+    const openQueues = () => tab.loadQueues().then(({ module, tab }) => module.openQueues(tab))
+    this.router = new QueueRouter(tab.host, hold ? undefined : openQueues)
+  }
+
+  /**
+   * Creates the cluster without opening it.
+   * @param {string[]} hosts of workers that have ended
+   * @param {Pick<Parts, 'module' | 'epoch' | 'fenced' | 'dataDeleted'>} parts
+   */
+  create(hosts, parts) {
+    const { options, feed, host, presence, loadQueues } = this.#tab
+    this.cluster = new Cluster({ ...parts, options, feed, host, loadQueues })
+    this.departed = new Departed({ feed, cluster: this.cluster, living: () => presence.living(), hosts })
+    return { cluster: this.cluster, departed: this.departed }
+  }
+
+  /**
+   * Lets other tabs join, unless the cluster is exclusive. A cluster in memory is joined only through `ui`.
+   * @param {Cluster} cluster @param {Departed} departed @param {number} epoch @param {() => Promise<void>} destroy
+   */
+  invite(cluster, departed, epoch, destroy) {
+    const { options, feed, presence } = this.#tab
+    const { hubUrl, tabs } = options
+    if (tabs === 'exclusive' && this.hold) return
+    /** @type {ConstructorParameters<typeof Guests>[0]['commands']} */
+    const commands = {
+      kill: (id, options) => cluster.kill(id, options),
+      stop: (id) => cluster.stop(id),
+      start: (id) => cluster.start(id),
+      acceptLoss: () => cluster.acceptLoss(),
+      addBroker: () => cluster.addBroker(),
+      decommission: (id) => cluster.decommission(id),
+      setLink: (from, to, faults) => cluster.setLink(from, to, faults),
+      listen: (options) => cluster.listen(options),
+      attach: (url) => cluster.attach(url),
+      detach: () => cluster.detach(),
+      destroy,
+      resetUsers: () => cluster.resetUsers(),
+      folderUsage: async () => (await options.folder?.estimate()) ?? null,
+      holdQueues: (tab, mode) => this.router.hold(tab, mode),
+    }
+    const guests = new Guests({
+      presence,
+      cluster,
+      feed,
+      hubUrl,
+      commands,
+      router: this.router,
+      departed: (host) => departed.add(host),
+      returned: (host) => departed.delete(host),
+      epoch,
+    })
+    presence.say({ type: 'owner', epoch })
+    this.guests = guests
+  }
+
+  /** Answers a tab that looks for the owner. @param {{ tab: string, version?: string, meeting: string, hub: string }} message */
+  answerSeek(message) {
+    const { options, presence } = this.#tab
+    if (this.guests && message.version !== TAB_VERSION)
+      presence.say({ type: 'refused', to: message.tab, why: RELOAD_BOTH })
+    else if (this.guests) this.guests.seek(message)
+    else if (this.hold) {
+      const exclusive = options.tabs === 'exclusive'
+      presence.say(
+        exclusive
+          ? { type: 'refused', to: message.tab, why: 'it was opened there without sharing it' }
+          : { type: 'starting', to: message.tab },
+      )
+    }
+  }
+
+  /** Keeps the lock. @param {string} reason */
+  end(reason) {
+    this.router.end()
+    this.guests?.end(reason)
+    this.departed?.end()
+    this.cluster?.end()
+  }
+}

@@ -1,0 +1,101 @@
+// The ways in which a tab gets the owner's lock while another tab has it: it waits briefly, queues, or takes it.
+import { KafkaJSConnectionError, TabmqClusterInUseError, coded } from '../base/index.js'
+
+/** The time for which a closing tab may keep the lock before the cluster counts as in use, in ms. */
+export const LOCK_WAIT_MS = 1500
+/** The time in which an owner must stop before another tab takes its lock, in ms. */
+const HAND_OVER_WAIT_MS = 3000
+/** The time for which this tab waits while other tabs take over, in ms. */
+const TURN_WAIT_MS = 15000
+
+/** @typedef {import('./presence.js').Hold} Hold */
+
+/** Keeps the lock for the tab that has asked for it, so that no queued tab gets it first. @param {Hold} hold */
+export async function releaseWhenTaken(hold) {
+  await Promise.race([hold.stolen, new Promise((resolve) => setTimeout(resolve, HAND_OVER_WAIT_MS))])
+  hold.release()
+}
+
+export class OwnerLock {
+  #name
+  #presence
+  /** Aborts this tab's wait for the lock. @type {AbortController | null} */
+  #queued = null
+  /** True while this tab takes over. Then it neither waits for the lock nor searches for an owner. */
+  isTaking = false
+  /** Ends the wait for the owner to hand over. */
+  stopAsking = () => {}
+
+  /** @param {string} name of the cluster @param {import('./presence.js').Presence} presence */
+  constructor(name, presence) {
+    this.#name = name
+    this.#presence = presence
+  }
+
+  /** Waits for the lock until the signal is aborted. @param {string | undefined} why for the error that follows */
+  claimSoon(why, signal = AbortSignal.timeout(LOCK_WAIT_MS)) {
+    return this.#presence.claim({ signal }).catch((error) => {
+      throw signal.aborted ? new TabmqClusterInUseError(this.#name, why) : error
+    })
+  }
+
+  /** Queues for the lock, unless this tab is queued already. @param {(hold: Hold) => Promise<void>} granted */
+  queue(granted) {
+    if (this.#queued) return
+    const queued = (this.#queued = new AbortController())
+    this.#presence.claim({ signal: queued.signal }).then(
+      (hold) => {
+        if (this.#queued !== queued) return hold.release()
+        this.#queued = null
+        return granted(hold)
+      },
+      () => {},
+    )
+  }
+
+  leaveQueue() {
+    this.#queued?.abort()
+    this.#queued = null
+  }
+
+  /**
+   * Takes the lock from the owner. The owner is first asked to stop, and has `HAND_OVER_WAIT_MS` for that.
+   * @param {string | undefined} from an owner that does not respond, and is not asked. The result is null if it is no
+   *   longer the owner, or if the lock has become needless
+   * @param {{ isNeedless: () => boolean, beforeAsking: () => void, beforeStealing: () => void }} tab
+   */
+  async take(from, { isNeedless, beforeAsking, beforeStealing }) {
+    const signal = AbortSignal.timeout(TURN_WAIT_MS)
+    const turn = await this.#presence.turnToTakeOver(signal).catch((error) => {
+      throw signal.aborted
+        ? new KafkaJSConnectionError(coded('takenMeanwhile', 'Other tabs are taking the cluster over'))
+        : error
+    })
+    this.isTaking = true
+    try {
+      const owners = (await this.#presence.owners())?.filter((id) => id !== this.#presence.id) ?? []
+      if (isNeedless() || (from && !owners.includes(from))) return null
+      beforeAsking()
+      if (!from && owners.length > 0) await this.#askForIt(owners)
+      if (isNeedless()) return null
+      this.leaveQueue()
+      beforeStealing()
+      return await this.#presence.claim({ steal: true })
+    } finally {
+      this.isTaking = false
+      turn.release()
+    }
+  }
+
+  /** @param {string[]} owners */
+  #askForIt(owners) {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, HAND_OVER_WAIT_MS)
+      this.stopAsking = () => {
+        clearTimeout(timer)
+        resolve(undefined)
+      }
+      this.#presence.say({ type: 'handOver', to: owners })
+    })
+  }
+}
