@@ -81,6 +81,7 @@ step_js() {
   # kafka-tools.sh is older than this check.
   find scripts .ci -type f \( -name '*.sh' -o -name run \) ! -name kafka-tools.sh -exec shellcheck -x -P SCRIPTDIR {} +
   $BIN/eslint .
+  $BIN/knip --no-progress --no-config-hints
   # The types of the wasm glue come from any build.
   [ -f dist/sdk/tabmq.d.ts ] || scripts/build-sdk.sh
   [ -f dist/lab/lab.d.ts ] || scripts/build-lab.sh

@@ -60,7 +60,7 @@ const NO_TEXT = [
 ]
 
 /** @param {Uint8Array} head a file's first bytes @returns {string} the encoding's name for TextDecoder */
-export function encodingOf(head) {
+function encodingOf(head) {
   const begins = (/** @type {number[]} */ bytes) => bytes.every((byte, at) => head[at] === byte)
   const other = NO_TEXT.find(([, bytes]) => begins(bytes))
   if (other) throw new ParseError(other[0], 0)

@@ -13,7 +13,7 @@ export function stringEnd(text, at) {
 }
 
 /** The tokens of a text in order: brackets, commas, colons, strings, numbers and words. @param {string} text */
-export function* partsOf(text) {
+function* partsOf(text) {
   const other = /[^\s,:{}[\]"]+/y
   for (let at = 0; at < text.length;) {
     const character = text[at]

@@ -2,7 +2,6 @@
 // The choice is also stored, for the addresses that name no broker, such as a lesson's.
 import { app, isEmbedded } from '../app.js'
 import { store, stored } from '../kit/settings.js'
-import { Notifier } from '../notifier.js'
 
 /** @typedef {'kafka' | 'rabbitmq' | 'activemq'} Broker */
 
@@ -13,7 +12,6 @@ export const BROKER_NAMES = { kafka: 'Kafka', rabbitmq: 'RabbitMQ', activemq: 'A
 
 /** @type {Broker | undefined} */
 let chosen
-const notifier = new Notifier()
 
 /** Always Kafka for a source without queues. @returns {Broker} */
 export function broker() {
@@ -27,11 +25,7 @@ export function chooseBroker(wanted) {
   chosen = wanted
   if (broker() === before) return
   if (!isEmbedded()) store('broker', wanted)
-  notifier.changed()
 }
-
-/** @param {() => void} listener @returns {() => void} removes the listener */
-export const onBroker = (listener) => notifier.onChange(listener)
 
 /** The path of a view that all brokers have, such as `code/rabbitmq`. @param {'play' | 'traffic' | 'code'} view @param {Broker} of */
 export const pathOf = (view, of = broker()) => (of === 'kafka' ? view : view === 'play' ? of : `${view}/${of}`)

@@ -12,7 +12,7 @@ import { addressOf, allowUpgrade, destroy, freeName, known } from '../state/clus
  */
 
 /** @param {any} error of createCluster @returns {Kind} */
-export function kindOf(error) {
+function kindOf(error) {
   const { name, option } = error
   if (name === 'TabmqClusterInUseError') return hasCode(error, 'otherVersion') ? 'otherTab' : 'inUse'
   if (name === 'LinkClusterError') return 'link'

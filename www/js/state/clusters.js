@@ -109,7 +109,7 @@ export const isOwn = (name) => name === FIRST || Object.hasOwn(remembered(), nam
 export const adopt = (name) => remember(name, DEFAULTS)
 
 /** Opening would upgrade another program's cluster, which that program may then be unable to open. */
-export class OlderError extends Error {
+class OlderError extends Error {
   name = 'OlderError'
 }
 

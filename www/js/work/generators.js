@@ -73,10 +73,16 @@ export async function start(given, again = undefined) {
 /** Lists a generator as stopped. @param {GeneratorSpec} spec */
 export const park = (spec) => crew.park(spec, {})
 
-/** Ends a generator at once, without waiting for its acks. @param {string} id */
+/**
+ * Ends a generator at once, without waiting for its acks. @param {string} id
+ * @public knip misses the call in clients.js
+ */
 export const crash = (id) => crew.crash(id)
 
-/** @param {string} id @param {number} rate records a second */
+/**
+ * @param {string} id @param {number} rate records a second
+ * @public knip misses the call in clients.js
+ */
 export function pace(id, rate) {
   const entry = crew.get(id)
   entry.spec = { ...entry.spec, rate }

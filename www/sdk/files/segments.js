@@ -11,7 +11,7 @@ const PIECE_BYTES = 4 << 20
 export const forWasm = (log) => /** @type {Uint8Array} */ (log)
 
 /** The offset in the name of a .log file. @param {string} path */
-export const baseOf = (path) => Number(path.slice(-24, -4))
+const baseOf = (path) => Number(path.slice(-24, -4))
 /** With its slash. @param {string} path */
 export const directoryOf = (path) => path.slice(0, path.lastIndexOf('/') + 1)
 

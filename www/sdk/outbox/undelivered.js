@@ -6,7 +6,7 @@ import { after } from './timer.js'
 /**
  * Kafka accepts 4096 bytes of metadata. A record has at most 16 of them, unless it is more than ten million records behind.
  */
-export const WAITING_MAX = 200
+const WAITING_MAX = 200
 
 /**
  * @typedef {import('./progress.js').Committed} Committed

@@ -23,7 +23,7 @@ const QUEUES_IMPORT = /(from\s*)['"](amqplib|@stomp\/stompjs|@cloudamqp\/amqp-cl
  * @typedef {{ at: number, level: 'log'|'info'|'warn'|'error'|'debug'|'page', text: string, line?: number | null }} Line
  */
 
-export class Runner extends Notifier {
+class Runner extends Notifier {
   /** @type {Worker | null} */ #worker = null
   #endLoan = () => {}
   #ended = new AbortController()

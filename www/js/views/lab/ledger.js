@@ -40,7 +40,7 @@ export function ledgerView(ledger, verdict = ledgerVerdict(ledger)) {
 }
 
 /** The worst thing that has happened, and to whose records. @param {Ledger} ledger */
-export function ledgerVerdict(ledger) {
+function ledgerVerdict(ledger) {
   for (const [figure, part] of HARMS) {
     const sentences = ledger[part].flatMap((row) => {
       const count = countOf(row, figure)

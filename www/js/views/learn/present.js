@@ -59,7 +59,7 @@ class Present extends View {
 customElements.define('tabmq-present', Present)
 
 /** Of the page's options the link has only the language: the others name clusters of this browser. @param {string} hash */
-export async function shareLink(hash) {
+async function shareLink(hash) {
   const { href } = new URL(`?lang=${lang()}${hash}`, location.href)
   if (href.length > LINK_MAX) return toast(t('lab.link.long'), 'bad')
   /** @type {'copied' | 'refused' | ''} */ let clipboard = ''

@@ -29,7 +29,7 @@ export function bytesOf(type, text) {
 }
 
 /** A rule that gives the message of what `parse` throws. @param {(values: Record<string, string>) => unknown} parse @returns {import('../../kit/field.js').Rule} */
-export const parsing = (parse) => (_, values) => {
+const parsing = (parse) => (_, values) => {
   try {
     parse(values)
     return ''

@@ -7,7 +7,7 @@ import { attempt } from '../../kit/toasts.js'
 import { path, server } from '../../queues/server.js'
 
 /** The management API's name of the default exchange. */
-export const DEFAULT_EXCHANGE = 'amq.default'
+const DEFAULT_EXCHANGE = 'amq.default'
 
 /** The page of a queue or an exchange in Inspect. @param {string} kind @param {string} vhost @param {string} name */
 export const hrefOf = (kind, vhost, name) => path`#/${kind}s/${name || DEFAULT_EXCHANGE}?vhost=${vhost}`

@@ -32,7 +32,7 @@ const UNBROKEN_MAX = 20
 const UNROUTED_MAX = 50
 
 /** A user's text within a sentence. @param {string} text */
-export const quoted = (text) => html`<bdi class="play-quote">${clipped(text, TEXT_MAX)}</bdi>`
+const quoted = (text) => html`<bdi class="play-quote">${clipped(text, TEXT_MAX)}</bdi>`
 
 /** @param {Consumer} consumer */
 export const isFull = ({ no_ack, prefetch, unacked }) => !no_ack && prefetch > 0 && unacked >= prefetch

@@ -22,7 +22,7 @@ import { BROKERS_MAX } from '../../state/clusters.js'
 import { isInternalTopic } from '../../state/internal-topics.js'
 import { SETUP_FILE } from '../../state/visits.js'
 
-export const VERSION = 3
+const VERSION = 3
 /** Maximum length of the text in a link that the page makes. Chats and mail programs cut longer addresses. */
 export const TEXT_MAX = 8000
 /** Maximum size of the JSON that a link unpacks to. */

@@ -186,7 +186,7 @@ export function safety(replication, minIsr) {
  * The value of a config in readable units; '' if it has none.
  * @param {string} name @param {string | null | undefined} value
  */
-export function meaning(name, value) {
+function meaning(name, value) {
   const size = Number(value)
   if (value === '' || value === null || value === undefined || !Number.isFinite(size)) return ''
   if (size === -1) return t('topics.noLimit')

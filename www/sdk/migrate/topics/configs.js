@@ -4,7 +4,9 @@ import { ESSENTIAL, retentionOf } from '../../remote/index.js'
 /** @typedef {import('../../remote/topic-policy.js').Configs} Configs */
 
 const FOREVER = '9223372036854775807'
-export const [TYPE, BEFORE, AFTER] = ['type', 'before.max.ms', 'after.max.ms'].map((end) => `message.timestamp.${end}`)
+export const TYPE = 'message.timestamp.type'
+export const BEFORE = 'message.timestamp.before.max.ms'
+const AFTER = 'message.timestamp.after.max.ms'
 /** With these a topic accepts every timestamp, and keeps it. */
 export const ANY_TIMESTAMP = { [TYPE]: 'CreateTime', [BEFORE]: FOREVER, [AFTER]: FOREVER }
 /** With these a topic accepts records without a key, and keeps them until they are verified. */

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { TabmqSnapshotError } from '../../base/index.js'
 import { checkRoom, unusable } from './temporary-folder.js'
 
-export const PIECE_BYTES = 1 << 20
+const PIECE_BYTES = 1 << 20
 /** A temporary file has its first bytes in memory, so that small snapshots need no folder. */
 export const MEMORY_BYTES = 16 << 20
 /** More than the largest batch and the largest manifest. Only a wrong file needs a longer read. */

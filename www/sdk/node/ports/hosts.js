@@ -4,7 +4,7 @@ import { hostname } from 'node:os'
 import { inUrl } from '../../base/index.js'
 
 /** Addresses that only this machine can reach. */
-export const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
+const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
 /** With these, a server listens on all addresses of the machine. */
 export const EVERYWHERE = ['0.0.0.0', '::']
 /** The names by which a container reaches the machine that runs it. */

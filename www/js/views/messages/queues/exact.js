@@ -124,7 +124,7 @@ export function valueOf(type, given) {
 }
 
 /** A header's value for Kafka, and for a search: its bytes, or its text. @param {string} type @param {unknown} value */
-export const headerBytes = (type, value) =>
+const headerBytes = (type, value) =>
   type === 'void'
     ? null
     : type === 'binary'

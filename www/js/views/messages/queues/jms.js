@@ -43,7 +43,7 @@ export function classOf(content) {
 export const timeOf = (ms) => (isDate(ms) ? dateTime(ms) : String(ms))
 
 /** The header fields of JMS. @param {Content} content @param {number} id @returns {import('../viewer.js').Fact[]} */
-export function jmsFields(content, id) {
+function jmsFields(content, id) {
   const { message_id, delivery_mode, priority, timestamp, correlation_id, reply_to, type } = content.properties
   const sentAt = Number(headerText(content, 'x-jms-timestamp') ?? Number(timestamp) * 1000)
   const expiresAt = Number(headerText(content, 'x-jms-expiration'))

@@ -4,7 +4,7 @@ import { groupBy } from './layout.js'
 /** @typedef {import('./types.js').Scene} Scene @typedef {import('./types.js').Message} Message */
 
 /** True for a delivery that its consumer has finished with for good. @param {import('./types.js').Delivery} delivery */
-export const isFinished = ({ outcome }) => outcome === 'ack' || outcome === 'auto' || outcome === 'reject'
+const isFinished = ({ outcome }) => outcome === 'ack' || outcome === 'auto' || outcome === 'reject'
 
 /**
  * No queue has a message that a consumer holds or has finished, and `delivered_before` is set where a log proves it. The

@@ -193,7 +193,7 @@ const withoutTag = (image) =>
     .replace(/:[^/:]*$/, '')
 
 /** A name without a value has that of the project, or is not set. @param {unknown} given @param {Map<string, string>} variables */
-export const valuesOf = (given, variables) =>
+const valuesOf = (given, variables) =>
   new Map(
     Object.entries(mappingOf(given)).flatMap(([name, value]) => {
       const found = value === null ? variables.get(name) : value

@@ -13,7 +13,7 @@ const CLOSE_MS = 10_000
 const NO_AMQP = /^(Frame size \d+ exceeds|Invalid frame|Socket closed abruptly)/
 
 /** AMQP's reply codes. */
-export const [ACCESS_REFUSED, NOT_FOUND, RESOURCE_LOCKED, PRECONDITION_FAILED] = [403, 404, 405, 406]
+export const [ACCESS_REFUSED, NOT_FOUND, PRECONDITION_FAILED] = [403, 404, 406]
 
 /**
  * @typedef {import('amqplib').ConfirmChannel} Channel
