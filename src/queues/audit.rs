@@ -1,6 +1,6 @@
 //! Every setting that the queue server accepts, with its effect or its warning. A setting that is not listed warns as unknown.
 //!
-//! docs/RABBITMQ.md, docs/STOMP.md and docs/ACTIVEMQ.md show this table. `UPDATE_DOCS=1 cargo test -p tabmq-queues --lib audit` writes it there.
+//! docs/reference/settings.md shows this table. `UPDATE_DOCS=1 cargo test -p tabmq-queues --lib audit` writes it there.
 
 use Place::*;
 
@@ -162,21 +162,21 @@ mod tests {
 
     const HEAD: &str = "| where | setting | effect | warning |\n| --- | --- | --- | --- |\n";
 
-    /// The page that lists a place, and the place's name there.
+    /// The title of the section that lists a place, and the place's name there.
     fn listed(place: Place) -> (&'static str, &'static str) {
         match place {
-            Queue => ("RABBITMQ", "queue"),
-            Exchange => ("RABBITMQ", "exchange"),
-            Binding => ("RABBITMQ", "binding"),
-            Consumer => ("RABBITMQ", "consumer"),
-            Definitions => ("MANAGEMENT", "definitions"),
+            Queue => ("AMQP", "queue"),
+            Exchange => ("AMQP", "exchange"),
+            Binding => ("AMQP", "binding"),
+            Consumer => ("AMQP", "consumer"),
+            Definitions => ("Definitions", "definitions"),
             Connect => ("STOMP", "ActiveMQ: CONNECT"),
             Publish => ("STOMP", "ActiveMQ: SEND"),
             Subscribe => ("STOMP", "ActiveMQ: SUBSCRIBE"),
             Nack => ("STOMP", "ActiveMQ: NACK"),
             Destination => ("STOMP", "ActiveMQ: destination"),
             RabbitMqSubscribe => ("STOMP", "RabbitMQ: SUBSCRIBE"),
-            OpenWire => ("ACTIVEMQ", "OpenWire consumer"),
+            OpenWire => ("OpenWire", "OpenWire consumer"),
         }
     }
 
@@ -188,14 +188,15 @@ mod tests {
 
     #[test]
     fn the_docs_have_the_table() {
-        for page in ["RABBITMQ", "MANAGEMENT", "STOMP", "ACTIVEMQ"] {
-            let path = format!("{}/../../docs/{page}.md", env!("CARGO_MANIFEST_DIR"));
+        for title in ["AMQP", "Definitions", "STOMP", "OpenWire"] {
+            let path = format!("{}/../../docs/reference/settings.md", env!("CARGO_MANIFEST_DIR"));
             let text = std::fs::read_to_string(&path).unwrap();
-            let (before, rest) = text.split_once(HEAD).unwrap();
+            let section = text.find(&format!("\n## {title}\n")).unwrap();
+            let (before, rest) = text.split_at(section + text[section..].find(HEAD).unwrap() + HEAD.len());
             let shown: String = rest.split_inclusive('\n').take_while(|line| line.starts_with('|')).collect();
-            let rows: String = SETTINGS.iter().filter(|row| listed(row.place).0 == page).map(line).collect();
+            let rows: String = SETTINGS.iter().filter(|row| listed(row.place).0 == title).map(line).collect();
             if std::env::var_os("UPDATE_DOCS").is_some() {
-                std::fs::write(path, [before, HEAD, &rows, &rest[shown.len()..]].concat()).unwrap();
+                std::fs::write(path, [before, &rows, &rest[shown.len()..]].concat()).unwrap();
             } else {
                 assert_eq!(shown, rows, "run this test with UPDATE_DOCS=1");
             }

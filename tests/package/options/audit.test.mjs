@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCluster, mirror } from '../../../dist/sdk/node.js'
+import { ATTACH, CLUSTER, PIPE } from '../../../www/sdk/node/cli/flags.js'
 import { read } from '../../docs/pages.mjs'
 import { open } from '../../support/node.mjs'
 import { documentedConfigs } from './tools.mjs'
@@ -52,7 +53,8 @@ test('each option, flag and config has a test of its effect, or of its warning',
     for (const name of message.split('there are ')[1].split(', '))
       if (!accepted.has(`${scope} ${name}`)) accepted.set(`${scope} ${name}`, true)
   }
-  for (const [, flag] of read('docs/CLI.md').matchAll(/^\| `(--[\w-]+)/gm)) accepted.set(`flag ${flag}`, true)
+  for (const name of Object.keys({ ...CLUSTER.flags, ...ATTACH.flags, ...PIPE.flags }))
+    accepted.set(`flag --${name}`, true)
   for (const { name, isIgnored, defaultOf } of ['Brokers', 'Topics', 'Groups', 'Client metrics'].flatMap(
     documentedConfigs,
   ))

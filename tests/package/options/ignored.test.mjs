@@ -35,7 +35,8 @@ const IGNORED = [
 
 test('each client option without an effect is listed, and gets one warning', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {}, topics: [topic] })
-  const [warnings, listed] = [warningsOf(t), spansOf(sectionOf('docs/KAFKAJS.md', 'Options without an effect'))]
+  const warnings = warningsOf(t)
+  const listed = spansOf(sectionOf('docs/reference/settings.md', 'Options without an effect'))
   for (const [call, used, ignored] of IGNORED) {
     for (const [round, options] of [used, { ...used, ...ignored }, { ...used, ...ignored }].entries()) {
       const kafka = cluster.kafka()

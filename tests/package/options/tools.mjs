@@ -18,13 +18,13 @@ export function warningsOf(t) {
 }
 
 /**
- * The rows of a table in CONFIGS.md, which is generated from the brokers' own tables.
+ * The rows of a table in docs/reference/configs.md, which is generated from the brokers' own tables.
  * @param {string} heading @returns {{ name: string, value: string | null, isIgnored: boolean, defaultOf?: string }[]}
  *   value: the default; defaultOf: the topic config that inherits it
  */
 export function documentedConfigs(heading) {
   const ofTopics = heading === 'Brokers' ? documentedConfigs('Topics') : []
-  const rows = sectionOf('docs/CONFIGS.md', heading).matchAll(/^\| `([\w.]+)` \| .*? \| (.*?) \| (.*) \|$/gm)
+  const rows = sectionOf('docs/reference/configs.md', heading).matchAll(/^\| `([\w.]+)` \| .*? \| (.*?) \| (.*) \|$/gm)
   return [...rows].map(([, name, value, meaning]) => {
     const defaultOf = /^The default of a topic's ([\w.]*\w)/.exec(meaning)?.[1]
     const isIgnored = /no effect here/i.test(meaning) || ofTopics.some((one) => one.name === defaultOf && one.isIgnored)

@@ -1,4 +1,5 @@
-//! Each setting in the table of docs/RABBITMQ.md has its effect or its warning. A unit test compares that table with the code's.
+//! Each setting in the AMQP table of docs/reference/settings.md has its effect or its warning.
+//! A unit test compares that table with the code's.
 
 use tabmq_queues::policy::Target;
 use tabmq_queues::*;
@@ -166,7 +167,7 @@ fn name_of(setting: &str) -> &str {
 /// The settings of queues, exchanges, bindings and consumers in the docs, with or without an effect. The protocols' tests have
 /// `no-local` and the arguments of JMS subscriptions.
 fn documented(has_effect: bool) -> Vec<&'static str> {
-    let rows = include_str!("../../../../docs/RABBITMQ.md")
+    let rows = include_str!("../../../../docs/reference/settings.md")
         .lines()
         .map(|line| Vec::from_iter(line.split('|').map(str::trim)));
     let names: Vec<_> = rows
