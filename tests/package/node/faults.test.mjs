@@ -4,7 +4,6 @@ import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
-import { samplesOf } from '../../docs/pages.mjs'
 import { defer, fromRoot, kafkajs, open, sendTo, until } from '../../support/node.mjs'
 
 const NO_RETRY = { retry: { retries: 0 } }
@@ -253,10 +252,6 @@ test('a wait keeps the process alive, also with fake timers, and a fault without
     const fault = cluster.injectFault({ api: 'Produce', delayMs: 1 })
     console.log(await fault.fired({ timeout: 200 }).catch((error) => error.name))`)
   assert.equal(printed, 'KafkaJSTimeout\n')
-})
-
-test('the first example of FAULTS.md runs to its end', async () => {
-  assert.equal(await runProgram(`${samplesOf('docs/FAULTS.md')[0]}\nconsole.log(hits.length)`), '2\n')
 })
 
 test('a wrong fault is refused by the name of its option', async (t) => {

@@ -1,4 +1,4 @@
-// What the control port does with the cluster (docs/CLI.md).
+// What the control port does with the cluster (docs/node/tests.md).
 import { OUTLASTED, WRITE } from '../../../files/index.js'
 import { SnapshotFile } from '../../migrate/snapshot-file.js'
 import { received, restorerOf } from '../snapshots.js'
