@@ -10,7 +10,7 @@ import { isNamed, permissionsIn } from './permissions.mjs'
 import { fromFolder, fromRunningCluster, fromSnapshot } from './scenarios.mjs'
 import { openManaged } from './targets.mjs'
 
-const PERMISSIONS = permissionsIn('docs/MIGRATE.md')
+const PERMISSIONS = permissionsIn('docs/operate/migrate.md')
 /** The docs call `AlterConfigs` on topics optional. */
 const REQUIRED = PERMISSIONS.filter(({ topic, allow }) => !(topic && allow[0] === 'AlterConfigs'))
 
@@ -23,7 +23,10 @@ function compare(name, check, moreApps) {
   test(name, { timeout: 900_000 }, async (t) => {
     const target = await openManaged(t)
     if (!target) return t.skip('Apache Kafka needs a JDK, Maven and its registry')
-    await target.kafka.grant('queues', ...permissionsIn('docs/JOURNAL.md'), { topic: 'payments', allow: ['Read'] })
+    await target.kafka.grant('queues', ...permissionsIn('docs/operate/journal.md'), {
+      topic: 'payments',
+      allow: ['Read'],
+    })
     await check(await Migration.prepare(t, target, moreApps), target.kafka, t)
   })
 }
