@@ -1,4 +1,4 @@
-// Runs benchmarks and prints their tables: `node benches/run.mjs --help`. docs/BENCHMARKS.md has their methods.
+// Runs benchmarks and prints their tables: `node benches/run.mjs --help`.
 import { existsSync, readFileSync } from 'node:fs'
 import { availableParallelism, cpus, loadavg, type } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -9,14 +9,19 @@ import { chromiumVersion, fromRoot } from './harness/tools.mjs'
 
 /**
  * Each is a folder with a bench.mjs. `seconds`: about what it takes on two idle cores. `prepares`: it exports `prepare`,
- * which compiles or downloads. `native`: it needs no build of the package. `printsOnly`: docs/BENCHMARKS.md has no
- * table for it.
+ * which compiles or downloads. `native`: it needs no build of the package. `printsOnly`: PAGE has no table
+ * for it.
  * @type {Record<string, { what: string, seconds: number, prepares?: boolean, native?: boolean, printsOnly?: boolean }>}
  */
 const BENCHMARKS = {
   sizes: { what: 'what a page downloads', seconds: 2 },
   'start-up': { what: 'opening a cluster in Chromium and in Node; a first visit of the page', seconds: 30 },
-  baseline: { what: 'speed, a first visit and size, beside the last release', seconds: 240, prepares: true },
+  baseline: {
+    what: 'speed, a first visit and size, beside the last release',
+    seconds: 240,
+    prepares: true,
+    printsOnly: true,
+  },
   reopen: {
     what: 'reopening a stored cluster, beside the last release',
     seconds: 150,
@@ -50,6 +55,7 @@ const BENCHMARKS = {
   simulator: { what: 'events per second of the simulator', seconds: 8, prepares: true, native: true, printsOnly: true },
 }
 const PREPARE_SECONDS_MAX = 1800
+const PAGE = 'docs/reference/benchmarks.md'
 
 const USAGE = `node benches/run.mjs [NAME...] [OPTION...]
 
@@ -57,8 +63,8 @@ ${Object.entries(BENCHMARKS)
   .map(([name, { what }]) => `  ${name.padEnd(17)}${what}`)
   .join('\n')}
 
-  --write          update the tables of docs/BENCHMARKS.md, each with its hardware
-  --dist FOLDER    measure this build instead of dist/
+  --write          update the tables of ${PAGE}
+  --dist FOLDER    measure this build instead of dist/ (log and simulator always measure the checkout)
   --baseline DIR   the build that baseline and reopen compare with, instead of the last release's
   --scale N        N times as many rounds
   --smoke          the smallest sizes, only to see that a benchmark runs
@@ -120,6 +126,7 @@ for (const name of names)
 const [scale = 1, limit] = [wholeNumber('scale'), wholeNumber('limit')]
 if (given.write && (given.smoke || scale > 1))
   refuse('--write takes neither --smoke nor --scale, because the page states the sizes and rounds.')
+if (given.write && given.baseline) refuse('--write does not take --baseline, because the page shows only this build.')
 const dist = given.dist ? resolve(given.dist) : fromRoot('dist')
 if (!given.prepare && names.some((name) => !BENCHMARKS[name].native)) checkBuild(dist, Boolean(given.dist))
 const baseline = given.baseline && resolve(given.baseline)
@@ -137,8 +144,8 @@ for (const name of names.filter((name) => BENCHMARKS[name].prepares)) {
 }
 
 if (!given.prepare) {
-  const hardware = `Measured on ${availableParallelism()} cores of ${cpus()[0].model.trim()}, with ${[type(), `Node ${process.versions.node}`, chromiumVersion()].filter(Boolean).join(', ')}.`
-  console.log(`${hardware} The load average is ${loadavg()[0].toFixed(1)}.`)
+  const hardware = `${availableParallelism()} cores of ${cpus()[0].model.trim()}, with ${[type(), `Node ${process.versions.node}`, chromiumVersion()].filter(Boolean).join(', ')}`
+  console.log(`Measured on ${hardware}. The load average is ${loadavg()[0].toFixed(1)}.`)
   const ready = names.filter((name) => !problems.has(name))
   const begun = performance.now()
   for (const [at, name] of ready.entries()) {
@@ -148,7 +155,7 @@ if (!given.prepare) {
     const secondsMax = limit ?? 2 * seconds * scale + 30
     const problem = await supervise({ ...settings, name, step: 'measure' }, secondsMax, (id, table) => {
       console.log(`\n${table}\n`)
-      if (given.write && !printsOnly) publish(fromRoot('docs/BENCHMARKS.md'), id, `${table}\n\n${hardware}`)
+      if (given.write && !printsOnly) publish(fromRoot(PAGE), id, table, hardware)
     })
     if (problem) problems.set(name, problem)
     console.log(`== ${name}: ${problem?.outcome ?? 'done'} after ${Math.round((performance.now() - started) / 1000)} s`)

@@ -1,4 +1,7 @@
 // The same clients with ActiveMQ Classic and with tabmq in Node, over STOMP and OpenWire.
+//
+// The clients are a minimal STOMP client and activemq-client 6, with the default prefetch. There are 2 warm-up rounds.
+// During the selector's search, the other consumer reads 20,000 messages.
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { jarsOf, java, lacksJava, startActiveMq } from '../../tests/support/activemq.mjs'

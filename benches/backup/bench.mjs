@@ -1,4 +1,7 @@
 // The memory that backing up and loading 1 GB add to a command with a data folder.
+//
+// One broker has a million records of 1,000 bytes in four partitions. Each step runs once, in a new process. "Idle" is
+// the resident memory when the command is ready, or that of an empty cluster for `--load`. "Peak" is `VmHWM`.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createReadStream, createWriteStream, readFileSync, rmSync, statSync } from 'node:fs'

@@ -1,4 +1,15 @@
 // Compares this build with the last release: throughput, single confirms, a first visit and the package's size.
+//
+// The builds take turns for 5 rounds after a warm-up round. Each ratio is this build's result divided by the release's.
+//
+// Records go to three in-memory brokers with three replicas and acks=all, in 150 consecutive sends of 1,000 records of
+// 100 B. Single AMQP messages use the "one by one" workload of benches/rabbitmq, with 500 messages per round.
+//
+// A first visit uses a new browser profile, and is timed until the cluster is open and the message field appears.
+// Requests and bytes are counted until the demo's first message arrives. The server sends gzipped files over HTTP/1.1,
+// delays each response by 100 ms, and shares 9 Mbit/s between them. It does not simulate connection setup.
+//
+// The installed package is the total size of the files in tabmq.tgz.
 import { execFileSync, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'

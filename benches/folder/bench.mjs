@@ -1,4 +1,7 @@
 // The same kafkajs with Apache Kafka and with `tabmq --data-dir`: speed, time until ready, and memory.
+//
+// The warm-up has 600 batches. "Memory" is the resident set after each round. "Ready" is the time from the start of the
+// process until kafkajs sees the broker, in 3 rounds with a new folder. It does not include formatting Kafka's folder.
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -29,7 +29,8 @@ export const send = (message) => new Promise((resolve) => process.send?.(message
 
 /**
  * Reports a finished table.
- * @param {string} id of its marks in docs/BENCHMARKS.md @param {string[]} header @param {(string | number)[][]} rows
+ * @param {string} id of its marks in docs/reference/benchmarks.md
+ * @param {string[]} header @param {(string | number)[][]} rows
  */
 export function report(id, header, rows) {
   const lines = [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`)

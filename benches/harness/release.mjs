@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { job } from './job.mjs'
 import { fromRoot } from './tools.mjs'
 
-/** 0.3.0, which docs/BENCHMARKS.md names too. */
+/** The commit of 0.3.0. */
 const RELEASE = '3576a2af'
 
 /** The folder of `--baseline`, or else that of the release, which is built on first use. */

@@ -1,4 +1,7 @@
 // What a cluster costs while nothing happens, beside an empty page.
+//
+// The cluster has the `lab` profile, and a topic with three replicas and one record per partition. Each of 3 rounds
+// waits 8 s for the cluster to sleep, and then measures for 10 s.
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { sleep, spread } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'

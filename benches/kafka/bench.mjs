@@ -1,4 +1,9 @@
 // The same kafkajs with Apache Kafka and with tabmq: in Node, in a tab through `tabmq attach`, and in that tab itself.
+//
+// The warm-up has 600 batches for Apache Kafka, which runs one JVM per broker, and 50 for tabmq. In the tab, kafkajs
+// connects through `socketFactory`. Kafka reads from the page cache. A broker on IndexedDB caches its newest 32 MiB, so
+// "old records" are read after 60 MB of other writes. kafkajs waits for an offset commit after each 1 MB fetch, which
+// limits its read rate on IndexedDB.
 import { Kafka, logLevel } from 'kafkajs'
 import { column, median, ratio, spread, whole } from '../harness/figures.js'
 import { Skip, progress, report, rounds, sized } from '../harness/job.mjs'

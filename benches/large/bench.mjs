@@ -1,4 +1,8 @@
 // Whether memory and the time to open a cluster grow with its data.
+//
+// Random records are written in sends of 1 MB, and the cluster is opened 11 times. With one partition, each record has
+// 50 kB. With 1,000, each send has a 1 kB record for every partition. Opening scans only the data after each log's
+// checkpoint, which is about 1 MiB at most.
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { spread, whole } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'

@@ -1,4 +1,6 @@
 // Runs the criterion benchmarks of benches/native, and reads their results.
+//
+// `cargo bench -p tabmq-benches` runs them for longer.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { figure, ratio } from '../harness/figures.js'

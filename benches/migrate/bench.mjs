@@ -1,4 +1,8 @@
 // `tabmq migrate` to Apache Kafka, beside kafkajs writing the same records to the same broker: speed and peak memory.
+//
+// The source has one topic with 4 partitions, and random records of 1,000 bytes. kafkajs sends 400 records at a time
+// with acks=all, and waits for each ack. A folder with one broker has 3 rounds, and the other sources have one. "Peak
+// memory" is the command's largest resident set in any round.
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { appendFileSync, rmSync } from 'node:fs'

@@ -1,4 +1,12 @@
 // What many partitions cost: to create them, for one record, in throughput, and to open them again.
+//
+// There are 3 rounds with the `lab` profile, three replicas and acks=all, and a new browser profile for each count.
+// "Created" lasts until each partition has acked a record. "One record" is the median end-to-end latency of 200
+// records. The rate is that of 200 consecutive sends of 1,000 records of 100 B, spread over all partitions. "Reopened"
+// is the time from `createCluster` to the first ack after a reload.
+//
+// Each batch is validated and replicated separately. Small batches are also written twice, first to the write-ahead
+// log.
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { column, figure, median, ratio, sleep, spread, whole } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'

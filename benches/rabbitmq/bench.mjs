@@ -1,4 +1,7 @@
 // The same amqplib with RabbitMQ's classic queue and with tabmq, in Node and in a tab.
+//
+// The publisher and the consumer have a connection each. The backlog's "memory" is the anonymous memory of the tab's
+// process after a garbage collection. It includes the client, the broker and the queue server.
 import { readFile } from 'node:fs/promises'
 import amqplib from 'amqplib'
 import { startRabbitMq } from '../../tests/support/rabbitmq.mjs'

@@ -1,4 +1,7 @@
 // The Rust API's rates, as ratios to those of the JavaScript API.
+//
+// Each API writes 200 batches of 1,000 records of 100 B, and reads them one at a time in a consumer group. They take
+// turns for 7 rounds after a warm-up round.
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { median, ratio, spread, whole } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'

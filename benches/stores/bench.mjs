@@ -1,4 +1,10 @@
 // tabmq beside other ways to keep a log in a browser, with both of Chromium's engines for IndexedDB.
+//
+// The clock starts after a first write. "256 outstanding" sends single records with 256 awaiting their ack. "Read back"
+// reads and verifies the records that were written in batches. For tabmq, that includes joining a group.
+//
+// Raw puts and tabmq's clients run in the page. Packed chunks are stored by a worker, but their records come from the
+// page and return to it. SQLite uses `opfs-sahpool` with the default pragmas, and its records stay in its worker.
 import { ENGINES, callsOf, openChromium } from '../harness/browser.mjs'
 import { median, ratio, whole } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'

@@ -1,4 +1,8 @@
 // How long the other tabs wait when the tab that runs the brokers is closed, killed or frozen.
+//
+// There are three brokers, and each case has 3 rounds. The clock starts when the tab is closed, or when its process
+// gets SIGKILL or SIGSTOP. A frozen tab is woken as soon as it is replaced, because Chromium keeps a database locked
+// for a frozen tab that was writing to it.
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { column, spread, until } from '../harness/figures.js'
 import { progress, report, rounds } from '../harness/job.mjs'

@@ -1,4 +1,7 @@
 // What the recording of traffic and its view cost an app, and how smoothly a long queue scrolls beside a topic.
+//
+// The workload is that of benches/rabbitmq, with 30,000 messages in each of 7 rounds. The page runs on the same cores.
+// `--baseline DIR` adds a row for another build. Scrolling turns the mouse wheel for 3 seconds in each of 3 rounds.
 import { join } from 'node:path'
 import amqplib from 'amqplib'
 import { openChromium } from '../harness/browser.mjs'

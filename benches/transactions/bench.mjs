@@ -1,4 +1,11 @@
 // What transactions and share groups cost, as ratios to plain sends and to a consumer group.
+//
+// Each of 5 rounds sends 100 batches to one partition with a replica on each broker. Both kinds of group read them with
+// default options and an empty `eachMessage`, timed from the first record to the last. Then 20 batches are sent in one
+// transaction each.
+//
+// A transaction needs four consecutive replicated writes. A share group needs one for every 2,000 records, which is the
+// most that it can have in flight per partition.
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { column, median, ratio, spread, whole } from '../harness/figures.js'
 import { nodePackage, progress, report, rounds, sized } from '../harness/job.mjs'
