@@ -1,4 +1,4 @@
-//! The tables of `docs/PROTOCOL.md` and `docs/CONFIGS.md` are generated from the tables of the code.
+//! The tables of `docs/reference/protocol.md` and `docs/reference/configs.md` are generated from the code.
 //! `UPDATE_DOCS=1 cargo test --test native docs::` writes them.
 
 use std::path::Path;
@@ -46,7 +46,7 @@ fn the_page_of_kafka_apis_has_the_api_table() {
         section("Served", &["key", "API", "versions", "callers"], served),
         section("Not served", &["key", "API"], others),
     ];
-    check("PROTOCOL.md", &sections.concat());
+    check("reference/protocol.md", &sections.concat());
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn the_page_of_configs_has_the_config_tables() {
         configs("Groups", |broker| group_entries(broker, &none), value),
         configs("Client metrics", |broker| client_metrics_entries(broker, &none), value),
     ];
-    check("CONFIGS.md", &sections.concat());
+    check("reference/configs.md", &sections.concat());
 }
 
 /// Compares the generated part of a page with `tables`, or writes it.

@@ -26,6 +26,7 @@ export async function compare(root = ROOT) {
   const parts = [
     await typeNames(root),
     rustNames(root),
+    await flagNames(root),
     { own: [...sourceNames(root), ...(await builtNames(root))], reachable: [] },
   ]
   const present = new Set(parts.flatMap(({ own, reachable }) => [...own, ...reachable]))
@@ -37,7 +38,27 @@ export async function compare(root = ROOT) {
   }
 }
 
-/** Configs, flags, page addresses, elements and make targets. @param {string} root */
+/** @param {string} root @returns {Promise<Names>} */
+async function flagNames(root) {
+  const file = join(root, 'www/sdk/node/cli/flags.js')
+  // The releases without this file have all their flags in the list.
+  if (!existsSync(file)) return { own: [], reachable: [] }
+  const { CLUSTER } = await import(pathToFileURL(file).href)
+  /** @param {string} title @param {import('../../www/sdk/node/cli/help.js').Command} command */
+  const namesOf = (title, { flags }) =>
+    Object.entries(flags).flatMap(([name, { short }]) => [
+      `flag ${title} --${name}`,
+      ...(short ? [`flag ${title} -${short}`] : []),
+    ])
+  const ofCommands = Object.entries(CLUSTER.commands).flatMap(([name, command]) => namesOf(`tabmq ${name}`, command))
+  // The list also has some flags of `attach` under a shared title.
+  return {
+    own: [...namesOf('tabmq', CLUSTER), ...ofCommands],
+    reachable: namesOf('tabmq attach|pipe', CLUSTER.commands.attach),
+  }
+}
+
+/** Configs, page addresses, elements and make targets. @param {string} root */
 function sourceNames(root) {
   /** The first group of each match in a file or folder. @param {string} path @param {RegExp} pattern */
   const find = (path, pattern) =>
@@ -45,22 +66,9 @@ function sourceNames(root) {
       [...readFileSync(file, 'utf8').matchAll(pattern)].map(([, name]) => name),
     )
   const row = /\bRow(?:::new|::unset)?\(\s*"([a-z0-9.]+)"/g
-  const flags = Object.entries({
-    'cluster-flags': 'tabmq',
-    attach: 'tabmq attach',
-    pipe: 'tabmq pipe',
-    'migrate-flags': 'tabmq migrate',
-    arguments: 'tabmq attach|pipe',
-  })
   const kinds = {
     // The first releases had no crate `base`.
     config: ['src/base/config', 'src/base/config.rs', 'src/config', 'src/config.rs'].flatMap((path) => find(path, row)),
-    flag: flags.flatMap(([file, command]) => [
-      ...find(`www/sdk/node/cli/${file}.js`, /([\w-]+)'?: \{ type: '(?:string|boolean)'/g).map(
-        (name) => `${command} --${name}`,
-      ),
-      ...find(`www/sdk/node/cli/${file}.js`, /short: '(\w)'/g).map((name) => `${command} -${name}`),
-    ]),
     page: [
       ...find('www/js/shell/routes.js', /^ {4}(\w+)[:,]/gm).map((name) => `#/${name}`),
       ...find('www/js/kit/router.js', /name === '(\w+)'/g).map((name) => `#/${name}`),

@@ -3,20 +3,12 @@ import { statSync } from 'node:fs'
 import { allAccepted, lossLines, unaccepted } from '../../events/index.js'
 import { openFolder, readStored } from '../folder/data-folder.js'
 import { refuse } from './arguments.js'
-
-const HELP = `Accepts the losses that a cluster has reported, so that it is healthy again. No record is changed.
-
-    npx tabmq accept-loss DIR
-
-    DIR                the --data-dir of a cluster that does not run
-    --help             prints this
-
-For a running cluster, send POST /accept-loss to its control port.
-`
+import { ACCEPT_LOSS } from './flags.js'
+import { helpOf } from './help.js'
 
 /** @param {string[]} args */
 export async function run(args) {
-  if (args.includes('--help') || args.includes('-h')) return void process.stdout.write(HELP)
+  if (args.includes('--help') || args.includes('-h')) return void process.stdout.write(helpOf(ACCEPT_LOSS))
   if (args.length !== 1 || args[0].startsWith('-')) refuse('Name one data folder. See npx tabmq accept-loss --help', 2)
   const losses = await accept(args[0]).catch((error) => {
     const running = `The cluster in ${args[0]} is running. Stop it first, or send POST /accept-loss to its control port.`

@@ -4,24 +4,6 @@ import { PORT_MAX } from '../../base/index.js'
 import { watchNpx } from './npx.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
-/** The options of the commands that wait for pages. */
-export const FOR_PAGES = /** @type {const} */ ({
-  host: { type: 'string' },
-  'page-port': { type: 'string' },
-  origin: { type: 'string', multiple: true },
-  help: { type: 'boolean', short: 'h' },
-})
-
-/** The options of the commands that have the ports of a queue server. */
-export const FOR_QUEUES = /** @type {const} */ ({
-  'amqp-port': { type: 'string' },
-  'management-port': { type: 'string' },
-  'stomp-port': { type: 'string' },
-  'stomp-ws-port': { type: 'string' },
-  'stomp-dialect': { type: 'string' },
-  'openwire-port': { type: 'string' },
-})
-
 /** The longest time for which a slow start keeps its warnings back, in ms. */
 const HOLD_MS = 10000
 let release = () => {}
@@ -83,7 +65,7 @@ export function portOf(text, option, help) {
 }
 
 /**
- * The flags of FOR_QUEUES that were given.
+ * The queue server's ports, as far as flags name them.
  * @param {Record<string, unknown>} values @param {string} help as in `portOf`
  * @param {boolean} [hasStomp] true if a STOMP port opens without a flag
  */

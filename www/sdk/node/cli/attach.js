@@ -5,49 +5,14 @@
 // The ports for queues are open from the start, and lead to the queue server of whichever page is attached.
 import { addressOf } from '../../base/index.js'
 import { Tunnel, VERSION, queuesOver } from '../../net/index.js'
-import {
-  FOR_PAGES,
-  FOR_QUEUES,
-  endWhenAsked,
-  flagOf,
-  portOf,
-  printQueueUrls,
-  queueHint,
-  queuePortsOf,
-  read,
-  refuse,
-} from './arguments.js'
+import { endWhenAsked, flagOf, portOf, printQueueUrls, queueHint, queuePortsOf, read, refuse } from './arguments.js'
+import { ATTACH } from './flags.js'
+import { helpOf } from './help.js'
 import { Entrance, whyClosed } from '../ports/page/entrance.js'
 import { frames } from './frames.js'
 import { Gate } from '../ports/kafka/gate.js'
 import { isLoopback } from '../ports/hosts.js'
 import { openQueuePorts } from '../ports/queues/queue-ports.js'
-
-const HELP = `Lets Kafka, RabbitMQ and ActiveMQ clients on this machine reach a cluster that runs in a page.
-
-    npx tabmq attach [options]
-
-    --port P           the port of the first broker; the others get the next ones (default 9092; 0: free ports)
-    --amqp-port P      a port for RabbitMQ's clients, such as 5672
-    --management-port P
-                       a port for RabbitMQ's management API, such as 15672; only this machine reaches it
-    --stomp-port P     a port for STOMP, such as 61613
-    --stomp-ws-port P  a port for STOMP over WebSocket, such as 61614
-    --stomp-dialect NAME
-                       activemq (default) or rabbitmq: whose destinations and headers STOMP has
-    --openwire-port P  a port for ActiveMQ's JMS client, such as 61616
-    --host ADDRESS     the address to listen on (default 127.0.0.1, which only this machine reaches)
-    --origin URL       a site whose pages may join or use STOMP, such as https://example.com; can be repeated. Pages that
-                       come from this machine (http://localhost:5173) always may
-    --page-port P      the port for the page (default: a free one)
-    --help             prints this
-`
-
-const OPTIONS = /** @type {const} */ ({
-  port: { type: 'string' },
-  ...FOR_QUEUES,
-  ...FOR_PAGES,
-})
 
 /** The most connections of clients at the same time. Each may have a quarter of a megabyte waiting. */
 const CONNECTIONS_MAX = 1000
@@ -62,8 +27,8 @@ const GATES_MAX = 18
 
 /** @param {string[]} args */
 export async function run(args) {
-  const values = read(OPTIONS, 'npx tabmq attach', args)
-  if (values.help) return void process.stdout.write(HELP)
+  const values = read(ATTACH.flags, 'npx tabmq attach', args)
+  if (values.help) return void process.stdout.write(helpOf(ATTACH))
   const { host = '127.0.0.1', origin: origins = [] } = values
   const port = portOf(values.port ?? '9092', 'port', 'npx tabmq attach')
   const pagePort = portOf(values['page-port'] ?? '0', 'page-port', 'npx tabmq attach')

@@ -18,7 +18,8 @@ import {
   read,
   refuse,
 } from './arguments.js'
-import { FOR_BROKERS, HELP, OPTIONS } from './cluster-flags.js'
+import { CLUSTER, FOR_BROKERS } from './flags.js'
+import { helpOf } from './help.js'
 import { readPlan } from './config-files.js'
 import { JournalCommand } from './journal.js'
 import { decidedPorts, hasPorts, portGroupsOf, withoutRunningServices } from './queue-services.js'
@@ -49,10 +50,10 @@ import { openQueuePorts } from '../ports/queues/queue-ports.js'
 const FLAGS = { topics: '--topic', listeners: '--listener', users: '--user', tls: '--tls-cert and --tls-key' }
 const AMQP_PORT = 5672
 
-const values = read(OPTIONS, 'npx tabmq')
+const values = read(CLUSTER.flags, 'npx tabmq')
 const { brokers, port, host = '127.0.0.1', profile, ui, load, journal, help, version } = values
 if (help) {
-  process.stdout.write(HELP)
+  process.stdout.write(helpOf(CLUSTER))
   process.exit()
 }
 if (version) {

@@ -1,76 +1,12 @@
-// The flags of `npx tabmq migrate`. Errors never repeat an address, because it may contain a password.
+// Checks the flags of `npx tabmq migrate`. Errors never repeat an address, because it may contain a password.
 import { existsSync, readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { placeAt } from '../../base/index.js'
 import { number, printable, refuse } from './arguments.js'
+import { MIGRATE } from './flags.js'
+import { helpOf } from './help.js'
 import { saslOf } from './login-flags.js'
 
-const HELP = `Moves topics, committed offsets and queues to Apache Kafka or RabbitMQ, and verifies them. The source's data is not
-changed, and nothing on the target is overwritten. Run it again to resume, or to copy what is new.
-
-    npx tabmq migrate SOURCE --to HOST:PORT [--to amqp://USER@HOST] [options]
-
-    SOURCE             a data folder, a snapshot file, or the HOST:PORT of a running tabmq
-    --to ADDRESSES     Kafka's brokers, separated by commas. They get the topics, the groups and the queues' journal
-    --to URL           RabbitMQ, as amqp:// or amqps://. It gets the queues instead. If the URL has a user but no
-                       password, the password is read from the environment variable TABMQ_AMQP_PASSWORD
-    --dry-run          prints the plan, with all conflicts and missing permissions, and writes nothing
-
-What moves:
-    --topic NAME       only this topic, and no queues unless --queues is given or RabbitMQ is a target; can be repeated
-    --group NAME       only this group; can be repeated
-    --no-topics, --no-groups, --no-queues
-                       leaves these out
-    --replication-factor N
-                       of new topics (default: 3, or the number of the target's brokers if that is less)
-    --allow-loss       goes on although some messages, offsets or configs can't move; the plan lists them
-
-Connections:
-    --user NAME[:PASSWORD]
-                       logs in to Kafka. Without PASSWORD, it is read from TABMQ_PASSWORD
-    --mechanism NAME   of that login: plain, scram-sha-256 (default) or scram-sha-512
-    --tls              connects to Kafka with TLS
-    --ca FILE          trusts this PEM certificate, for Kafka and for amqps://. Implies --tls
-    --no-tls           connects to Kafka without TLS, if --ca is only for RabbitMQ
-    --source-user, --source-mechanism, --source-tls, --source-ca
-                       the same for a running source, with the password in TABMQ_SOURCE_PASSWORD
-    --management-url URL
-                       RabbitMQ's management API, or none (default: its usual port, if AMQP has the usual one)
-    --source-management-url URL
-                       that of a running source. With it, transient messages and non-durable queues move to
-                       RabbitMQ, and are counted for Kafka. Without it, moving its queues needs --allow-loss
-
-    --json             prints only the report, as JSON
-    --help             prints this
-
-The exit status is 0 on success, 1 after a failure, 2 for wrong arguments, and 3 if the plan can't run.
-`
-
-const OPTIONS = /** @type {const} */ ({
-  to: { type: 'string', multiple: true },
-  'dry-run': { type: 'boolean' },
-  topic: { type: 'string', multiple: true },
-  group: { type: 'string', multiple: true },
-  queues: { type: 'boolean' },
-  'no-topics': { type: 'boolean' },
-  'no-groups': { type: 'boolean' },
-  'no-queues': { type: 'boolean' },
-  'replication-factor': { type: 'string' },
-  'allow-loss': { type: 'boolean' },
-  user: { type: 'string' },
-  mechanism: { type: 'string' },
-  tls: { type: 'boolean' },
-  'no-tls': { type: 'boolean' },
-  ca: { type: 'string' },
-  'source-user': { type: 'string' },
-  'source-mechanism': { type: 'string' },
-  'source-tls': { type: 'boolean' },
-  'source-ca': { type: 'string' },
-  'management-url': { type: 'string' },
-  'source-management-url': { type: 'string' },
-  json: { type: 'boolean' },
-  help: { type: 'boolean', short: 'h' },
-})
 const LOGIN_FLAGS = /** @type {const} */ (['user', 'mechanism', 'tls', 'ca'])
 
 /** The flag for an option of `migrate`, where the names differ. @type {Record<string, string>} */
@@ -85,7 +21,7 @@ const wrong = (sentence) => refuse(`${printable(sentence)}. See npx tabmq migrat
 export function flagsOf(args) {
   const { values, positionals } = parse(args)
   if (values.help) {
-    process.stdout.write(HELP)
+    process.stdout.write(helpOf(MIGRATE))
     process.exit()
   }
   if (positionals.length !== 1) wrong('Name one SOURCE: a data folder, a snapshot file, or HOST:PORT')
@@ -147,7 +83,7 @@ export function flagsOf(args) {
 /** @param {string[]} args */
 function parse(args) {
   try {
-    return parseArgs({ args, options: OPTIONS, allowPositionals: true })
+    return parseArgs({ args, options: MIGRATE.flags, allowPositionals: true })
   } catch (error) {
     return wrong(error.message.split(/\.\s/)[0])
   }

@@ -6,39 +6,14 @@ import { PORT_MAX, addressOf, placeAt } from '../../base/index.js'
 import { openModule } from '../../platform/index.js'
 import { AHEAD_BYTES, Tunnel, VERSION } from '../../net/index.js'
 import { credentialsOf, loggingIn } from '../../sasl/index.js'
-import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
+import { endWhenAsked, portOf, read, refuse } from './arguments.js'
+import { PIPE } from './flags.js'
+import { helpOf } from './help.js'
 import { Entrance } from '../ports/page/entrance.js'
 import { isLoopback } from '../ports/hosts.js'
 import { saslOf } from './login-flags.js'
 import { site } from '../ports/page/site.js'
 import { portOver, socketTo } from '../ports/tcp.js'
-
-const HELP = `Lets pages reach a Kafka cluster.
-
-    npx tabmq pipe --to HOST:PORT[,HOST:PORT] [options]
-
-    --to ADDRESSES     brokers of the cluster; one is enough, because it names the others
-    --tls              connects to the brokers with TLS
-    --user NAME[:PASSWORD]
-                       logs in for the pages, which then need no password. Without PASSWORD, it is read from the
-                       environment variable TABMQ_PASSWORD
-    --mechanism NAME   of that login: plain, scram-sha-256 (default) or scram-sha-512
-    --ui               serves a page on the cluster: its topics, records, groups and brokers
-    --host ADDRESS     the address at which pages find this command (default 127.0.0.1, which only this machine reaches)
-    --page-port P      the port for that (default: a free one)
-    --origin URL       a site whose pages may connect, such as https://example.com; can be repeated. Pages that come from
-                       this machine (http://localhost:5173) always may
-    --help             prints this
-`
-
-const OPTIONS = /** @type {const} */ ({
-  to: { type: 'string' },
-  tls: { type: 'boolean' },
-  user: { type: 'string' },
-  mechanism: { type: 'string' },
-  ui: { type: 'boolean' },
-  ...FOR_PAGES,
-})
 
 /**
  * The most connections of all pages at the same time. Each may have a quarter of a megabyte waiting in each direction.
@@ -49,8 +24,8 @@ const ANSWER_MS = 1000
 
 /** @param {string[]} args */
 export async function run(args) {
-  const values = read(OPTIONS, 'npx tabmq pipe', args)
-  if (values.help) return void process.stdout.write(HELP)
+  const values = read(PIPE.flags, 'npx tabmq pipe', args)
+  if (values.help) return void process.stdout.write(helpOf(PIPE))
   const { to = '', tls = false, host = '127.0.0.1', origin: origins = [] } = values
   const servers = to.split(',').map((server) => server.trim())
   if (!servers.every(placeAt))

@@ -5,17 +5,9 @@ import { getSystemErrorMap, parseArgs } from 'node:util'
 import { JOURNAL_TOPIC } from '../../base/index.js'
 import { rename } from '../folder/rename.js'
 import { refuse } from './arguments.js'
+import { SALVAGE } from './flags.js'
+import { helpOf } from './help.js'
 
-const HELP = `Writes everything that is readable in a data folder into a snapshot, and lists what is missing. The folder is not changed.
-
-    npx tabmq salvage DIR OUT.zip
-
-    DIR                the --data-dir of a cluster that does not run
-    OUT.zip            a new file outside DIR
-    --help             prints this
-
-The exit status is 0 if nothing is missing, and 3 if the snapshot was written but may lack something.
-`
 const INCOMPLETE = 3
 /** The system calls that write the snapshot. A failed read of the folder becomes a warning instead. */
 const WRITES = ['open', 'write', 'fsync', 'rename']
@@ -55,13 +47,9 @@ function brokerCount(dataDir) {
 /** @param {string[]} args */
 function pathsOf(args) {
   try {
-    const { values, positionals } = parseArgs({
-      args,
-      allowPositionals: true,
-      options: { help: { type: 'boolean', short: 'h' } },
-    })
+    const { values, positionals } = parseArgs({ args, allowPositionals: true, options: SALVAGE.flags })
     if (values.help) {
-      process.stdout.write(HELP)
+      process.stdout.write(helpOf(SALVAGE))
       process.exit()
     }
     const [dataDir, out, more] = positionals

@@ -1,0 +1,47 @@
+// The reference of the command line is generated from the parser's tables. UPDATE_DOCS=1 writes it.
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { CLUSTER } from '../../www/sdk/node/cli/flags.js'
+import { sectionsOf } from '../../www/sdk/node/cli/help.js'
+import { tabmq } from '../support/node.mjs'
+import { ROOT, read } from './pages.mjs'
+
+const PAGE = 'docs/reference/cli.md'
+const UPDATE = 'UPDATE_DOCS=1 node --test tests/docs/cli.test.mjs'
+const MARK = `<!-- Generated from here on: ${UPDATE} -->\n`
+const COMMANDS = Object.entries({ '': CLUSTER, ...CLUSTER.commands })
+
+/** @param {[string, import('../../www/sdk/node/cli/help.js').Command]} entry */
+function markdownOf([name, command]) {
+  const tables = sectionsOf(command).map(({ heading, rows }) =>
+    [`| ${heading} | Description |`, '| --- | --- |', ...rows.map(([term, text]) => `| \`${term}\` | ${text} |`)].join(
+      '\n',
+    ),
+  )
+  const parts = [`## tabmq ${name}`.trim(), command.summary, `    ${command.usage}`, command.details, ...tables]
+  return `\n${parts.join('\n\n')}\n`
+}
+
+test('the reference has the current flags and exit codes', () => {
+  const page = read(PAGE).split(MARK)[0] + MARK + COMMANDS.map(markdownOf).join('')
+  if (process.env.UPDATE_DOCS) writeFileSync(join(ROOT, PAGE), page)
+  assert.ok(read(PAGE) === page, `${PAGE} is stale: run ${UPDATE}`)
+})
+
+test(
+  "each command's --help describes all its flags within 100 columns",
+  { skip: Boolean(process.env.UPDATE_DOCS) },
+  async (t) => {
+    for (const [name, { flags, usage }] of COMMANDS) {
+      const { closed, printed } = tabmq(t, ...(name ? [name] : []), '--help')
+      assert.deepEqual(await closed, [0, null])
+      assert.deepEqual(printed.out.match(/(?<=^ {2}--)[\w-]+/gm), Object.keys(flags))
+      assert.doesNotMatch(printed.out, /.{101}/)
+      const unwrapped = printed.out.replace(/\s+/g, ' ')
+      for (const text of [usage, ...Object.values(flags).map((flag) => flag.text)])
+        assert.ok(unwrapped.includes(text.replaceAll('`', '')), text)
+    }
+  },
+)

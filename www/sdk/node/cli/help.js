@@ -1,0 +1,47 @@
+// Formats a command's entry in flags.js as the text of `--help`.
+
+/**
+ * An option of `parseArgs` with its help. `value` names its argument, and `heading` starts a group of flags.
+ * @typedef {{ type: 'string' | 'boolean', multiple?: boolean, short?: string, value?: string, text: string,
+ *   heading?: string }} Flag
+ */
+/**
+ * @typedef {{ summary: string, usage: string, details: string, flags: Record<string, Flag>,
+ *   exits: Record<string, string>, commands?: Record<string, { summary: string }> }} Command
+ */
+
+const WIDTH = 100
+const INDENT = ' '.repeat(26)
+
+/** The lists of a command's help, which the manual shows as tables. @param {Command} command */
+export function sectionsOf({ flags, exits }) {
+  /** @type {{ heading: string, rows: string[][] }[]} */ const sections = []
+  for (const [name, { heading, short, value, multiple, text }] of Object.entries(flags)) {
+    if (heading || sections.length === 0) sections.push({ heading: heading ?? 'Options', rows: [] })
+    const term = `--${name}${short ? `, -${short}` : ''}${value ? ` ${value}` : ''}`
+    sections.at(-1)?.rows.push([term, multiple ? `${text} Repeatable.` : text])
+  }
+  return [...sections, { heading: 'Exit codes', rows: Object.entries(exits) }]
+}
+
+/** @param {Command} command */
+export function helpOf(command) {
+  const { summary, usage, details, commands = {} } = command
+  const others = Object.entries(commands).map(([name, other]) => [`npx tabmq ${name}`, other.summary])
+  const lists = [...sectionsOf(command), { heading: 'Other commands, each with its own --help', rows: others }]
+    .filter(({ rows }) => rows.length > 0)
+    .map(({ heading, rows }) => [`${heading}:`, ...rows.map(rowOf)].join('\n'))
+  return `${[wrap(summary), `  ${usage}`, wrap(details), ...lists].join('\n\n')}\n`
+}
+
+/** @param {string[]} row */
+function rowOf([term, text]) {
+  const start = `  ${term}  `.padEnd(INDENT.length)
+  return (start.length > INDENT.length ? `  ${term}\n${INDENT}` : start) + wrap(text, INDENT)
+}
+
+/** Also removes the backticks, which are for the manual. @param {string} text */
+function wrap(text, indent = '') {
+  const line = new RegExp(`(.{1,${WIDTH - indent.length}})(?: |$)`, 'g')
+  return text.replaceAll('`', '').replace(line, `$1\n${indent}`).trimEnd()
+}
