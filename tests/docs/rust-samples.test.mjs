@@ -9,7 +9,7 @@ const normal = (code) => code.replace(/^ *(\/\/[!/])? */gm, '')
 
 test('each Rust sample of the docs is in a test', () => {
   const code = normal(SOURCES.map(read).join(''))
-  for (const page of ['README.md', 'docs/RUST.md']) {
+  for (const page of ['README.md', 'docs/browser/rust.md']) {
     const samples = [...read(page).matchAll(/^```rust\n(.*?)^```/gms)].map(([, sample]) => sample)
     assert.notEqual(samples.length, 0)
     for (const sample of samples) assert.ok(code.includes(normal(sample)), `No test has this sample:\n${sample}`)

@@ -17,18 +17,18 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   for (const name of await readdir(fromRoot('examples/node-test')))
     if (name.endsWith('.js')) await cp(fromRoot(`examples/node-test/${name}`), join(folder, name))
   const here = { cwd: folder, timeout: 60_000 }
-  const [, ownTest] = /^```js\n(import.*?)^```/ms.exec(await readFile(fromRoot('docs/NODE.md'), 'utf8')) ?? []
+  const [, ownTest] = /^```js\n(import.*?)^```/ms.exec(await readFile(fromRoot('docs/node/tests.md'), 'utf8')) ?? []
   await writeFile(join(folder, 'sample.test.js'), ownTest)
   await run('npm', ['init', '--yes'], here)
   await run('npm', ['pkg', 'set', 'type=module'], here)
   // Without a registry: kafkajs is here already.
-  await run('npm', ['install', '--offline', fromRoot('dist/tabmq.tgz'), fromRoot('node_modules/kafkajs')], here)
+  await run('npm', ['install', '--offline', fromRoot('node_modules/kafkajs')], here)
+  await installAsDocumented(here)
   await checkContents(join(folder, 'node_modules/tabmq'))
   // This process is a test, too, and Node refuses tests within tests.
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined }
   const { stdout } = await run(process.execPath, ['--test'], { ...here, env }).catch((error) => error)
   assert.match(stdout, /^# pass 3\n# fail 0$/m, stdout)
-  assert.match((await run('npx', ['--no', 'tabmq', '--version'], here)).stdout, /^\d+\.\d+\.\d+\n$/)
 
   for (const signal of /** @type {const} */ (['SIGTERM', 'SIGKILL'])) {
     const npx = spawn('npx', ['--no', 'tabmq', '--', '--port', '0'], here)
@@ -48,6 +48,15 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   const sample = `${samples.find((code) => code.includes('cluster.listen'))}\nconsole.log(brokers.length)`
   assert.equal((await run(process.execPath, ['--input-type=module', '-e', sample], here)).stdout, '3\n')
 })
+
+/** Runs the first commands of the install page, which end by printing the version. @param {{ cwd: string }} here */
+async function installAsDocumented(here) {
+  const [, commands] = /^```sh\n(.*?)^```/ms.exec(await readFile(fromRoot('docs/start/install.md'), 'utf8'))
+  const env = { ...process.env, CLONE: fromRoot('.'), npm_config_offline: 'true' }
+  const { stdout } = await run('sh', ['-ec', commands.replace('/path/to/clone', '"$CLONE"')], { ...here, env })
+  const { version } = JSON.parse(await readFile(fromRoot('www/sdk/package.json'), 'utf8'))
+  assert.equal(stdout.trim().split('\n').at(-1), version)
+}
 
 /** stompjs sends through tabmq/stomp and reads from the WebSocket port, with `import` and with `require`. @param {{ cwd: string }} here */
 async function checkStomp(here) {

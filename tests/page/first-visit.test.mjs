@@ -1,4 +1,4 @@
-// Follows the steps of docs/FIRST_VISIT.md.
+// Follows the steps of docs/start/playground.md.
 import assert from 'node:assert/strict'
 import { readFile, readdir } from 'node:fs/promises'
 import en from '../../www/js/i18n/en.js'
@@ -7,7 +7,7 @@ import { MOTION, fromRoot, openChromium, startSite } from '../support/browser.mj
 import { becomes, ready, says } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
-const text = await readFile(fromRoot('docs/FIRST_VISIT.md'), 'utf8')
+const text = await readFile(fromRoot('docs/start/playground.md'), 'utf8')
 const labels = [...text.matchAll(/\*\*([^*]+)\*\*/g)].map(([, label]) => label.replace(/\s+/g, ' '))
 
 test('each label that the first visit names is on the page under that name', async () => {

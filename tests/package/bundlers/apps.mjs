@@ -20,7 +20,8 @@ const urls = {
     "import wasmUrl from 'tabmq/tabmq_bg.wasm?url'\nimport workerUrl from 'tabmq/worker.js?url'\nimport hubUrl from 'tabmq/hub.js?url'\n" +
     APP.replace("{ name: 'shop' }", "{ name: 'shop', wasmUrl, workerUrl, hubUrl }"),
 }
-const sample = (/** @type {string} */ text) => samplesOf('docs/BUNDLERS.md').find((code) => code.includes(text))
+const sample = (/** @type {string} */ text) =>
+  samplesOf('docs/browser/frameworks.md').find((code) => code.includes(text))
 const nodeClients = {
   'vite.config.js': sample('kafkajsForVite'),
   'app.js':

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { build } from 'esbuild'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../../support/browser.mjs'
 import { becomes } from '../../support/page.mjs'
@@ -158,8 +159,27 @@ async function installExample(t) {
   return root
 }
 
+/** Runs the guide's component in StrictMode, with the example's cluster.js. @param {TestContext} t @param {string} root */
+async function checkGuide(t, root) {
+  const [, component] = /^```jsx\n(.*?)^```/ms.exec(await readFile(fromRoot('docs/browser/frameworks.md'), 'utf8'))
+  const contents = `${component}
+    import { StrictMode } from 'react'
+    import { createRoot } from 'react-dom/client'
+    createRoot(document.querySelector('main')).render(<StrictMode><Orders /></StrictMode>)`
+  const folder = join(root, '../guide')
+  const outfile = join(folder, 'app.js')
+  await build({ stdin: { contents, loader: 'jsx', resolveDir: root }, jsx: 'automatic', bundle: true, outfile })
+  await writeFile(join(folder, 'index.html'), '<!doctype html><main></main><script src="app.js"></script>')
+  const site = await serve({ mounts: { '/': folder }, headers: () => ({}) })
+  defer(t, site.close)
+  const page = await (await openChromium(t)).open(site.url)
+  await page.getByRole('button', { name: 'Order' }).click()
+  await becomes(() => page.textContent('pre'), 'two apples')
+}
+
 testByName('each framework uses Kafka, AMQP and STOMP', { timeout: 1_800_000 }, async (t) => {
   const root = await installExample(t)
+  await t.test("the guide's React component receives its order", (t) => checkGuide(t, root))
   const built = new Set()
   for (const [name, example] of inThisStep(EXAMPLES)) {
     const { project, page = '', dev, start, output, headers = {} } = example

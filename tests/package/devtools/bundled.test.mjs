@@ -132,7 +132,9 @@ for (const name of ['vite', 'vite8'])
   })
 
 testByName("the docs' conditional import leaves the devtools out of a production build", LIMIT, async (t) => {
-  const sample = /^if \(import\.meta\.env\.DEV\).*/m.exec(await readFile(fromRoot('docs/DEVTOOLS.md'), 'utf8'))[0]
+  const sample = /^if \(import\.meta\.env\.DEV\).*/m.exec(
+    await readFile(fromRoot('docs/browser/devtools.md'), 'utf8'),
+  )[0]
   const script = `import { createCluster } from 'tabmq'\nconst cluster = await createCluster()\n${sample}`
   const assets = join(await build(t, 'Vite 8', script), 'assets')
   for (const name of await readdir(assets))

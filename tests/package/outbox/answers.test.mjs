@@ -179,7 +179,7 @@ test('a record as large as its topic allows can become a dead letter, of an outb
 })
 
 test("the guide's code sends each dead letter once more, with its headers", async (t) => {
-  const guide = await readFile(new URL('../../../docs/OUTBOX.md', import.meta.url), 'utf8')
+  const guide = await readFile(new URL('../../../docs/browser/outbox.md', import.meta.url), 'utf8')
   const code = /## Dead letters[^]*?```js\n([^]*?)```/.exec(guide)[1]
   const cluster = await quietCluster(t)
   const sent = []

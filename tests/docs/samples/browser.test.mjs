@@ -1,0 +1,135 @@
+// The samples of both READMEs and of docs/browser/ run as written.
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { serve } from '../../../scripts/serve.mjs'
+import { defer, fromRoot, openChromium, until } from '../../support/browser.mjs'
+import { test } from '../../support/tiers.mjs'
+import { read, samplesOf } from '../pages.mjs'
+import { runInPage } from './in-page.mjs'
+
+/** @typedef {import('node:test').TestContext} TestContext */
+
+const LIMIT = { timeout: 120_000 }
+const QUICK_START = 'docs/browser/quick-start.md'
+
+/** @param {string} page */
+const htmlOf = (page) => /^```html\n(.*?)^```/ms.exec(read(page))[1]
+
+/** @param {TestContext} t @param {Record<string, string>} files */
+async function folderWith(t, files) {
+  const folder = await mkdtemp(join(tmpdir(), 'tabmq-samples-'))
+  defer(t, () => rm(folder, { recursive: true }), { last: true })
+  for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text)
+  return folder
+}
+
+/** Opens an app that has the quick start's index.html. @param {TestContext} t @param {Record<string, string>} files */
+async function openApp(t, files) {
+  const folder = await folderWith(t, { 'index.html': htmlOf(QUICK_START), ...files })
+  const site = await serve({
+    mounts: { '/': folder, '/node_modules/tabmq/': fromRoot('dist/sdk') },
+    headers: () => ({}),
+  })
+  defer(t, () => site.close(), { last: true })
+  const browser = await openChromium(t)
+  /** @type {string[]} */
+  const printed = []
+  browser.context.on('console', (message) => printed.push(message.text()))
+  return { browser, page: await browser.open(site.url), printed }
+}
+
+/** @param {string[]} printed @param {string} line */
+const prints = (printed, line) =>
+  until(
+    () => `"${line}" is among ${JSON.stringify(printed)}`,
+    () => printed.includes(line),
+  )
+
+test('the samples of the READMEs and the quick start pass strict TypeScript', LIMIT, async (t) => {
+  const samples = [...samplesOf('README.md'), ...samplesOf('www/sdk/README.md'), samplesOf(QUICK_START).join('')]
+  assert.equal(samples.length, 4)
+  const files = Object.fromEntries(samples.map((code, index) => [`sample-${index}.ts`, code]))
+  const paths = {
+    tabmq: [fromRoot('www/sdk/index.d.ts')],
+    'tabmq/stomp': [fromRoot('www/sdk/amqp.d.ts')],
+    '@stomp/stompjs': [fromRoot('node_modules/@stomp/stompjs/esm6/index.d.ts')],
+  }
+  const config = {
+    extends: fromRoot('tests/package/types/tsconfig.json'),
+    compilerOptions: { paths, skipLibCheck: true },
+    files: Object.keys(files),
+  }
+  const folder = await folderWith(t, { ...files, 'tsconfig.json': JSON.stringify(config) })
+  const tsc = spawnSync(fromRoot('node_modules/.bin/tsc'), ['--project', folder], { encoding: 'utf8' })
+  assert.equal(tsc.status, 0, tsc.error ?? tsc.stdout + tsc.stderr)
+})
+
+// tests/package/package.test.mjs runs the README's sample for Node.
+test("the README's consumer gets its record, and the quick start's queue and clean-up work", LIMIT, async (t) => {
+  const [, queue, cleanUp] = samplesOf(QUICK_START)
+  const end = `globalThis.end = async () => { await client.deactivate()\n${cleanUp}return cluster.role }`
+  const { page, printed } = await runInPage(t, samplesOf('README.md')[0] + queue + end)
+  await prints(printed, 'two apples')
+  await prints(printed, 'Welcome, Ann')
+  assert.equal(await page.evaluate(() => globalThis.end()), 'closed')
+})
+
+test("the consumer of the package's README gets its record, and a table gets its row", LIMIT, async (t) => {
+  const table = samplesOf('docs/browser/frameworks.md').find((code) => code.includes('.table('))
+  const { printed } = await runInPage(t, samplesOf('www/sdk/README.md')[0] + table)
+  await prints(printed, 'two apples')
+  await prints(printed, '12')
+})
+
+test('the quick start works without a bundler, and continues after a reload', LIMIT, async (t) => {
+  const report = "cluster.on('event', ({ type }) => console.log(type))"
+  const { page, printed } = await openApp(t, { 'main.js': samplesOf(QUICK_START)[0] + report })
+  await prints(printed, '0 two apples')
+  await prints(printed, 'offsetsCommitted')
+  await page.reload()
+  await prints(printed, '1 two apples')
+  assert.equal(printed.filter((line) => line === '0 two apples').length, 1)
+})
+
+test('a second tab joins the first, and the worker of each sends a record', LIMIT, async (t) => {
+  const [open, lend, worker] = samplesOf('docs/browser/tabs.md')
+  const report = `
+    await cluster.kafka().admin().ensureTopics({ topics: [{ topic: 'orders' }] })
+    const consumer = cluster.kafka().consumer({ topic: 'orders', from: 'earliest' })
+    await consumer.run({ eachMessage: async ({ message }) => console.log(message.offset, message.value.text()) })\n`
+  const { browser, page, printed } = await openApp(t, {
+    'main.js': open + report + lend,
+    // Import maps don't apply to workers.
+    'orders.js': worker.replace("'tabmq'", "'./node_modules/tabmq/index.js'"),
+  })
+  await prints(printed, 'owner')
+  await browser.open(page.url())
+  await prints(printed, 'joined')
+  await prints(printed, '1 two apples')
+})
+
+test('the outbox sends an order, and sends it again after the server has refused it', LIMIT, async (t) => {
+  const refused = 'await new Promise((done) => outbox.subscribe(() => outbox.getSnapshot().deadLetters && done()))\n'
+  /** @type {string[]} */
+  const posted = []
+  await runInPage(t, samplesOf('docs/browser/outbox.md').join(refused), async ({ context }) => {
+    await context.route('**/ingest', (route) => {
+      posted.push(route.request().postDataJSON()[0].value)
+      return route.fulfill({ status: posted.length === 1 ? 400 : 200 })
+    })
+  })
+  await until('the order is sent again', () => posted.length === 2)
+  assert.deepEqual(posted, ['two apples', 'two apples'])
+})
+
+test('the devtools open on Traffic', LIMIT, async (t) => {
+  const entry = '"tabmq/devtools": "./node_modules/tabmq/devtools.js"'
+  const { page } = await openApp(t, {
+    'index.html': htmlOf(QUICK_START).replace('"tabmq":', `${entry}, $&`),
+    'main.js': samplesOf('docs/browser/devtools.md')[0],
+  })
+  await page.frameLocator('iframe').locator('[aria-current]', { hasText: 'Traffic' }).waitFor()
+})
