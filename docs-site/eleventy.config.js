@@ -2,21 +2,26 @@
 import { readFileSync } from 'node:fs'
 import syntaxHighlight from '@11ty/eleventy-plugin-syntaxhighlight'
 import Slugger from 'github-slugger'
-import { ASSETS, collectSources, navigation, targetOf } from './sources.mjs'
+import { apiPages } from './api.js'
+import { API, ASSETS, IMAGE, MOVED, collectSources, navigation, targetOf, urlOf } from './sources.mjs'
 
 /** @typedef {import('markdown-it').StateCore} State */
 
 const sources = collectSources()
+for (const [path, markdown] of await apiPages()) sources.set(path, { url: urlOf(path), markdown })
+
+/** The relative URL of the site's root, from a page. @param {string} url */
+const rootOf = (url) => '../'.repeat(url.split('/').length - 1)
 
 /** Points links and images at the site's files. @param {State} state */
-function rewriteLinks({ tokens, env: { source } }) {
+function rewriteLinks({ tokens, env: { source, root } }) {
   for (const token of tokens.flatMap(({ children }) => children ?? [])) {
     const attribute = token.type === 'image' ? 'src' : 'href'
     const link = token.attrGet(attribute)
     const target = link && targetOf(source, link)
     if (!target) continue
     if (!sources.has(target)) throw new Error(`${source} links to ${link}, which is not in the repository`)
-    token.attrSet(attribute, link.replace(/^[^#]*/, sources.get(target).url))
+    token.attrSet(attribute, link.replace(/^[^#]*/, root + sources.get(target).url))
   }
 }
 
@@ -34,6 +39,18 @@ function alignCells({ tokens }) {
   for (const token of tokens) {
     const side = token.attrGet('style')?.split(':')[1]
     if (side) token.attrs = [['align', side]]
+  }
+}
+
+/** @param {import('@11ty/eleventy/UserConfig').default} eleventy */
+function addRedirects(eleventy) {
+  eleventy.addTemplate('_includes/redirect.njk', readFileSync('redirect.njk', 'utf8'))
+  const urls = new Set([...sources.values()].map(({ url }) => url))
+  for (const [url, path] of Object.entries(MOVED)) {
+    if (urls.has(url)) continue
+    if (!sources.has(path)) throw new Error(`moved.json redirects ${url} to ${path}, which the site does not have`)
+    const target = rootOf(url) + sources.get(path).url
+    eleventy.addTemplate(`${url}.md`, '', { layout: 'redirect.njk', permalink: url, target })
   }
 }
 
@@ -58,17 +75,18 @@ export default function configure(eleventy) {
   const groups = navigation()
   const order = groups.flatMap(({ pages }) => pages)
   for (const [source, { url, markdown }] of sources) {
-    if (markdown === undefined) {
-      eleventy.addPassthroughCopy({ [`../${source}`]: url })
-      continue
-    }
+    if (IMAGE.test(source)) eleventy.addPassthroughCopy({ [`../${source}`]: url })
+    if (markdown === undefined) continue
     const at = order.findIndex((page) => page.url === url)
     const neighbours = at < 0 ? {} : { previous: order[at - 1], next: order[at + 1] }
     // The changelog mentions everything, and would crowd out the pages that explain it.
     const isSearched = source.endsWith('.md') && source !== 'CHANGELOG.md'
-    const data = { layout: 'layout.njk', permalink: url, source, groups, isSearched, ...neighbours }
+    const isGenerated = source.startsWith(API)
+    const place = { root: rootOf(url), current: isGenerated ? 'reference/api.html' : url, ...neighbours }
+    const data = { layout: 'layout.njk', permalink: url, source, groups, isSearched, isGenerated, ...place }
     eleventy.addTemplate(`${url}.md`, markdown, data)
   }
+  addRedirects(eleventy)
 
   for (const [path, url] of Object.entries(ASSETS)) eleventy.addPassthroughCopy({ [`../${path}`]: url })
   for (const name of ['docs.css', 'docs.js', 'icon.svg']) eleventy.addPassthroughCopy(name)

@@ -8,8 +8,12 @@ const sources = collectSources()
 const generator = readdirSync(join(ROOT, 'docs-site'), { withFileTypes: true })
   .filter((entry) => entry.isFile())
   .map(({ name }) => `docs-site/${name}`)
+const types = readdirSync(join(ROOT, 'www/sdk'), { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.d.ts') || name === 'package.json')
+  .map((name) => `www/sdk/${name}`)
+const others = [...Object.keys(ASSETS), ...generator, ...types, 'scripts/build-docs.sh']
 
 const hash = createHash('sha256')
-for (const path of [...sources.keys(), ...Object.keys(ASSETS), ...generator.sort(), 'scripts/build-docs.sh'])
+for (const path of [...sources.keys(), ...others.sort()])
   hash.update(`\0${path}\0`).update(sources.get(path)?.markdown ?? readFileSync(join(ROOT, path)))
 console.log(hash.digest('hex'))

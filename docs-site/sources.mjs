@@ -5,19 +5,39 @@ import { fileURLToPath } from 'node:url'
 
 /**
  * @typedef {object} Source
- * @property {string} url its file name. The site is one folder, so that it works at any path
- * @property {string} [markdown] missing for an image
+ * @property {string} url its path from the site's root
+ * @property {string} [markdown] missing for an image, and for types, whose `url` is a page of the API reference
  */
 
 export const ROOT = fileURLToPath(new URL('../', import.meta.url))
 /** Other files of the repository that the site has, with their names there. */
 export const ASSETS = { 'www/css/tokens.css': 'tokens.css' }
 
-const IMAGE = /\.(png|jpe?g|gif|svg|webp)$/
+/** Where the generated API reference would be in the repository. */
+export const API = 'docs/reference/api/'
+
+export const IMAGE = /\.(png|jpe?g|gif|svg|webp)$/
 /** @type {Record<string, string>} */
 const LANGUAGES = { mjs: 'js', rs: 'rust', svelte: 'html', vue: 'html' }
 
 const read = (/** @type {string} */ path) => readFileSync(join(ROOT, path), 'utf8')
+
+/** Addresses of earlier releases, each with the file that it redirects to if the site lacks it. @type {Record<string, string>} */
+export const MOVED = JSON.parse(read('docs-site/moved.json'))
+
+/** @type {{ types?: string }[]} */
+const entries = Object.values(JSON.parse(read('www/sdk/package.json')).exports)
+/** The types of the package's entries. */
+export const ENTRY_TYPES = [...new Set(entries.flatMap(({ types }) => (types ? [join('www/sdk', types)] : [])))]
+
+/** The page of the API reference that the site shows in place of a file with types. @param {string} path */
+function referenceOf(path) {
+  if (path === 'www/sdk/events.d.ts') return `${API}tabmq/interfaces/ClusterEventFacts.md`
+  if (!ENTRY_TYPES.includes(path)) return undefined
+  const name = /@module (\S+)/.exec(read(path))?.[1]
+  if (!name) throw new Error(`${path} needs a @module tag with the name of its entry`)
+  return `${API}${name}/index.md`
+}
 
 /**
  * The path from the root that a link leads to. Undefined for another site, or for a heading of the same page.
@@ -29,10 +49,11 @@ export function targetOf(page, link) {
 }
 
 /** @param {string} path */
-function urlOf(path) {
+export function urlOf(path) {
   if (path === 'README.md') return 'index.html'
+  if (path.startsWith('docs/')) return path.slice('docs/'.length).replace(/\.md$/, '.html')
   // Static hosts hide names that begin with a dot.
-  const name = path.replace(/^docs\/|^\.|\.md$/g, '').replaceAll('/', '-')
+  const name = path.replace(/^\.|\.md$/g, '').replaceAll('/', '-')
   return IMAGE.test(path) ? name : `${name}.html`
 }
 
@@ -49,9 +70,17 @@ function markdownOf(path) {
   return `# \`${path}\`\n\n${fence}${LANGUAGES[extension] ?? extension}\n${read(path).trimEnd()}\n${fence}\n`
 }
 
+/** @param {string} path @returns {Source} */
+function sourceOf(path) {
+  const reference = referenceOf(path)
+  return { url: urlOf(reference ?? path), markdown: reference || IMAGE.test(path) ? undefined : markdownOf(path) }
+}
+
 /** @returns {Map<string, Source>} by path from the root */
 export function collectSources() {
-  const paths = new Set(['README.md'])
+  // Other sites may show a picture that no page has.
+  const pictures = readdirSync(join(ROOT, 'docs')).filter((name) => IMAGE.test(name))
+  const paths = new Set(['README.md', ...pictures.sort().map((name) => `docs/${name}`)])
   for (const path of paths) {
     if (!path.endsWith('.md')) continue
     for (const [, link] of read(path).matchAll(/\](?:\(|: )([^)\s]+)/g)) {
@@ -60,18 +89,16 @@ export function collectSources() {
       if (target && !target.startsWith('..') && existsSync(join(ROOT, target))) paths.add(target)
     }
   }
-  return new Map(
-    [...paths].map((path) => [path, { url: urlOf(path), markdown: IMAGE.test(path) ? undefined : markdownOf(path) }]),
-  )
+  return new Map([...paths].map((path) => [path, sourceOf(path)]))
 }
 
 /** The sidebar's groups, from the table under "Documentation" in the README. */
 export function navigation() {
-  const groups = [{ title: 'Introduction', pages: [{ title: 'Getting started', url: 'index.html' }] }]
+  const groups = [{ title: 'Introduction', pages: [{ title: 'Overview', url: 'index.html' }] }]
   const table = read('README.md').split('\n## Documentation\n')[1] ?? ''
-  for (const [, group, title, path] of table.matchAll(/^\| (?:\*\*(.+?)\*\* )?\| \[(.+?)\]\((.+?)\)/gm)) {
-    if (group) groups.push({ title: group, pages: [] })
-    groups[groups.length - 1].pages.push({ title, url: urlOf(path) })
+  for (const [, group, cell] of table.matchAll(/^\| \*\*(.+?)\*\* \|(.*)/gm)) {
+    const pages = [...cell.matchAll(/\[(.+?)\]\((.+?)\)/g)].map(([, title, path]) => ({ title, url: urlOf(path) }))
+    groups.push({ title: group, pages })
   }
   if (groups.length === 1) throw new Error('README.md has no table of pages under "Documentation"')
   return groups

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Writes the docs site into a site's docs/: scripts/build-docs.sh SITE. Eleventy renders the pages, and Pagefind indexes them. The result is
-# kept in target/, and is generated again only after a change.
+# Writes the docs site into a site's docs/: scripts/build-docs.sh SITE. TypeDoc generates the API reference, Eleventy renders the pages,
+# and Pagefind indexes them. The result is kept in target/, and is generated again only after a change.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 
@@ -13,11 +13,7 @@ cd "$ROOT/docs-site"
 
 generate() {
   local output
-  if ! cmp -s package-lock.json node_modules/.tabmq-lock; then
-    say "installing the docs generator (about 10 s)"
-    npm ci --ignore-scripts --include=optional --loglevel=error --no-progress >&2
-    cp package-lock.json node_modules/.tabmq-lock
-  fi
+  "$ROOT/scripts/docs-tools.sh"
   rm -rf "$cache"
   # Eleventy loops forever if it writes to a closed pipe, as in `make build | head`.
   output=$(node_modules/.bin/eleventy --quiet --output "$cache/docs" 2>&1) || die "$output"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the package in a site's sdk/: the wasm, www/sdk/ bundled into a few files, the types and the guides.
+# Builds the package in a site's sdk/: the wasm, www/sdk/ bundled into a few files, and the types. pack.sh adds the manual.
 # scripts/build-sdk.sh [quick|release [SITE]]; without arguments it updates dist/sdk/.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
@@ -15,10 +15,3 @@ cp www/sdk/{package.json,*.d.ts} LICENSE NOTICE "$out/"
 sed 's/events\.js/events.cjs/' www/sdk/index.d.ts >"$out/index.d.cts"
 sed 's/index\.js/index.cjs/' www/sdk/amqp.d.ts >"$out/amqp.d.cts"
 cp www/sdk/events.d.ts "$out/events.d.cts"
-
-# In the package the guides, the types and the examples (pack.sh) are side by side. It has no pictures.
-links='/^!\[/d; s|](\.\./examples/|](examples/|g; s|](\.\./www/sdk/|](|g; s|](\.\./\.\./docs/|](|g'
-sed "$links" www/sdk/README.md >"$out/README.md"
-for guide in $(node -p "require('./www/sdk/package.json').files.filter((name) => name.endsWith('.md')).join(' ')"); do
-  sed "$links" "docs/$guide" >"$out/$guide"
-done

@@ -9,5 +9,5 @@ cd "$(dirname "$0")/.."
 [ -n "${_PACOTE_NO_PREPARE_-}" ] && [[ $(basename "$PWD") == git-clone* ]] || exit 0
 
 TABMQ_NPM_READY=1 scripts/build.sh release dist page lab pack
-rm -rf examples
+rm -rf docs examples
 tar -xzf dist/tabmq.tgz --strip-components=1

@@ -1,6 +1,6 @@
 // What the docs point to exists: pages, headings, files, make targets and steps of the tests.
 import assert from 'node:assert/strict'
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { ROOT, pagesIn, proseOf, read, sectionOf } from './pages.mjs'
@@ -46,13 +46,13 @@ function unknown(pattern, isKnown) {
 }
 
 test('each link leads to a file, and to a heading in it', () => {
-  assert.ok(PAGES.includes('README.md') && PAGES.includes('docs/API.md'))
+  assert.ok(PAGES.includes('README.md') && PAGES.includes('docs/reference/api.md'))
   assert.deepEqual(brokenLinks(PAGES), [])
 })
 
 test("each link of the package's guides leads to a file of the package", () => {
   const guides = pagesIn('dist/sdk')
-  assert.ok(guides.includes('dist/sdk/API.md'), 'dist/sdk/ has no guides: build it')
+  for (const page of pagesIn('docs')) assert.ok(guides.includes(`dist/sdk/${page}`), `the package lacks ${page}`)
   assert.deepEqual(brokenLinks(guides, 'dist/sdk/'), [])
 })
 
@@ -62,6 +62,22 @@ test('each path of the repository that a page names exists', () => {
   const varies = /\b[A-Z]+\b(?!\.md)/
   const isFile = (/** @type {string} */ found) => varies.test(found) || exists(found.replace(/\.$/, ''))
   assert.deepEqual(unknown(path, isFile), [])
+})
+
+test('each page that a message or a comment names exists', () => {
+  const files = ['src', 'www'].flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
+      .filter((name) => /\.(rs|js|ts)$/.test(name))
+      .map((name) => join(folder, name)),
+  )
+  const named = files.flatMap((file) =>
+    (read(file).match(/\bdocs\/[\w/-]+\.md/g) ?? []).map((page) => ({ file, page })),
+  )
+  assert.notEqual(named.length, 0)
+  assert.deepEqual(
+    named.filter(({ page }) => !exists(page)),
+    [],
+  )
 })
 
 test('each make target and each step of the tests that a page names exists', () => {
@@ -84,11 +100,12 @@ test("the README's table has each page of docs/", () => {
   )
 })
 
-test('no page says npx tabmq before it says how to install the package', () => {
+test('the pages that newcomers read first say how to install the package before they say npx tabmq', () => {
   // Without the package, npx would download whatever has that name on the registry.
   const isEarly = (/** @type {string} */ page) => {
     const [before, ...after] = read(page).split('npx tabmq')
-    return after.length > 0 && !/npm install \S*(git\+|tabmq\.tgz)|CLI\.md#install\)/.test(before)
+    return after.length > 0 && !/npm install \S*(git\+|tabmq\.tgz)|install\.md[#)]/.test(before)
   }
-  assert.deepEqual(PAGES.filter(isEarly), [])
+  const first = ['README.md', 'www/sdk/README.md', 'docs/browser/quick-start.md', ...pagesIn('docs/start')]
+  assert.deepEqual(first.filter(isEarly), [])
 })

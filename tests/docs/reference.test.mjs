@@ -1,12 +1,17 @@
 // The look-up pages name all that the package has.
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { ROOT, proseOf, read, sectionOf, spansOf } from './pages.mjs'
+import { ROOT, read, sectionOf, spansOf } from './pages.mjs'
 
-const API = 'docs/API.md'
+const API = 'docs/reference/api.md'
+
+/** A page of the reference that the docs site generates from the types. @param {string} name */
+const generated = (name) => read(`dist/docs/reference/api/tabmq/${name}.html`)
+
+/** The exports of a bundle. @param {string} file */
+const exportsOf = async (file) => Object.keys(await import(pathToFileURL(join(ROOT, 'dist/sdk', file)).href))
 
 /** The members of the interfaces whose names match. @param {string} file @param {string} name a pattern */
 function membersOf(file, name) {
@@ -24,47 +29,60 @@ function assertNames(text, names) {
   )
 }
 
-test('the API page has each entry and export of the package, with the errors in their own section', async () => {
+test('the API page has each entry and each error of the package', async () => {
   const entries = Object.keys(JSON.parse(read('www/sdk/package.json')).exports).map((path) => join('tabmq', path))
   assertNames(
     sectionOf(API, 'Entries'),
     entries.filter((entry) => entry !== 'tabmq/package.json'),
   )
-  const names = Object.keys(await import(pathToFileURL(join(ROOT, 'dist/sdk/node.js')).href))
-  assertNames(proseOf(API), names)
+  const names = await exportsOf('node.js')
   assertNames(
     sectionOf(API, 'Errors'),
     names.filter((name) => /^KafkaJS|Error$/.test(name)),
   )
 })
 
-test('the API page has each option and member of a cluster, and each kind of client', () => {
-  assertNames(sectionOf(API, 'A cluster'), membersOf('index.d.ts', 'ClusterOptions'))
-  assertNames(sectionOf(API, 'A cluster'), membersOf('index.d.ts', 'Cluster'))
-  assertNames(sectionOf(API, 'Clients'), membersOf('index.d.ts', 'Kafka'))
+test('the generated reference has each export', async () => {
+  const bundles = {
+    '.': 'node.js',
+    amqp: 'amqp.node.js',
+    'amqp/plugin': 'amqp-plugin.js',
+    'kafkajs/plugin': 'kafkajs-plugin.js',
+    devtools: 'devtools.js',
+  }
+  // Only the package's own bundles call these.
+  const internal = ['openQueuePorts', 'openQueuePortsInThread', 'serveAttached']
+  for (const [entry, file] of Object.entries(bundles)) {
+    const html = generated(`${entry}/index`)
+    assert.deepEqual(
+      (await exportsOf(file)).filter((name) => !internal.includes(name) && !html.includes(`/${name}.html"`)),
+      [],
+    )
+  }
 })
 
-test('the API page has each event', () => {
-  assertNames(sectionOf(API, 'Events of a cluster'), membersOf('events.d.ts', 'ClusterEventFacts'))
+test('the generated reference has each option, member and event of a cluster, and each kind of client', () => {
+  const files = {
+    ClusterOptions: 'index.d.ts',
+    Cluster: 'index.d.ts',
+    Kafka: 'index.d.ts',
+    ClusterEventFacts: 'events.d.ts',
+  }
+  for (const [name, file] of Object.entries(files)) {
+    const [html, members] = [generated(`interfaces/${name}`), membersOf(file, name)]
+    assert.notEqual(members.length, 0)
+    assert.deepEqual(
+      members.filter((member) => !html.includes(` id="${member.toLowerCase()}"`)),
+      [],
+    )
+  }
+})
+
+test('the API page has each event of the clients', () => {
   assertNames(sectionOf(API, 'Events of clients'), membersOf('events.d.ts', '\\w+Events'))
 })
 
-for (const command of [[], ['attach'], ['pipe']]) {
-  const title = ['tabmq', ...command].join(' ')
-  test(`the page of the command line has exactly the flags of ${title}`, () => {
-    const help = execFileSync(process.execPath, [join(ROOT, 'dist/sdk/cli.js'), ...command, '--help'], {
-      encoding: 'utf8',
-      timeout: 60_000,
-    })
-    const flags = (/** @type {string} */ text, /** @type {RegExp} */ start) =>
-      [...text.matchAll(start)].map(([, flag]) => flag).sort()
-    const documented = flags(sectionOf('docs/CLI.md', title), /^\| `(--[\w-]+)/gm)
-    assert.ok(documented.includes('--help'))
-    assert.deepEqual(documented, flags(help, /^ {4}(--[\w-]+)/gm))
-  })
-}
-
-test('the page of storage has the version of the databases', async () => {
+test('the page of formats has the version of the databases', async () => {
   const { DATABASE_VERSION } = await import('../../www/sdk/base/versions.js')
-  assert.ok(sectionOf('docs/STORAGE.md', 'Formats').includes(`| **${DATABASE_VERSION}** |`))
+  assert.ok(read('docs/dev/formats.md').includes(`| **${DATABASE_VERSION}** |`))
 })

@@ -1,25 +1,43 @@
 // The docs site in dist/docs/, which both build profiles have.
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync } from 'node:fs'
-import { basename } from 'node:path'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
+import { MOVED } from '../../docs-site/sources.mjs'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../support/browser.mjs'
 import { pagesIn, read } from './pages.mjs'
 
-test('the site has each page of docs/, and each of its links leads to a file and a heading', () => {
-  const names = readdirSync(fromRoot('dist/docs')).filter((name) => name.endsWith('.html'))
-  const pages = new Map(names.map((name) => [name, read(`dist/docs/${name}`)]))
-  for (const page of pagesIn('docs')) assert.ok(pages.has(`${basename(page, '.md')}.html`), `${page} is not built`)
+const files = readdirSync(fromRoot('dist/docs'), { recursive: true, encoding: 'utf8' })
+const pages = new Map(files.filter((name) => name.endsWith('.html')).map((name) => [name, read(`dist/docs/${name}`)]))
+
+test('the site has each page of docs/ in its sidebar, and each address of earlier releases', () => {
+  const [sidebar] = /<nav class="pages".*?<\/nav>/s.exec(pages.get('index.html'))
+  for (const page of pagesIn('docs')) assert.ok(sidebar.includes(page.replace(/^docs\/(.*)\.md$/, '"$1.html"')), page)
+  for (const address of Object.keys(MOVED)) assert.ok(pages.has(address), address)
+})
+
+test('no two names differ only in case, which macOS and Windows ignore', () => {
+  const names = files.map((name) => name.toLowerCase())
+  assert.deepEqual(
+    names.filter((name, at) => names.indexOf(name) !== at),
+    [],
+  )
+})
+
+test('each link of the site leads to a file and a heading', () => {
+  const dead = []
   for (const [name, html] of pages) {
     assert.doesNotMatch(html, /<\w[^>]* style=|<style|<script>/, `${name} violates the CSP`)
     for (const [, tag, link] of html.matchAll(/<(\w+)[^>]* (?:href|src)="([^"]*)"/g)) {
       if (tag === 'a' && /^https?:/.test(link)) continue
       const [file, anchor] = decodeURI(link).split('#')
-      assert.ok(!file.startsWith('/') && existsSync(fromRoot(`dist/docs/${file}`)), `${name}: ${link}`)
-      if (anchor) assert.ok(pages.get(file || name).includes(` id="${anchor}"`), `${name}: ${link}`)
+      const path = file ? join(dirname(name), file) : name
+      const exists = !file.startsWith('/') && (path === '../' || files.includes(path))
+      if (!exists || (anchor && !pages.get(path).includes(` id="${anchor}"`))) dead.push(`${name}: ${link}`)
     }
   }
+  assert.deepEqual(dead, [])
 })
 
 test('the page links to the docs, except in the package', { timeout: 120_000 }, async (t) => {
@@ -28,7 +46,7 @@ test('the page links to the docs, except in the package', { timeout: 120_000 }, 
   const base = `${site.url}/some/path/`
   const browser = await openChromium(t)
 
-  await t.test('a reader navigates and searches at a subpath, under a strict CSP', async () => {
+  await t.test('a reader navigates, follows an old address and searches at a subpath, under a strict CSP', async () => {
     const problems = []
     // The CSP turns a request to another host into such an error, too.
     browser.context.on('console', (message) => message.type() === 'error' && problems.push(message.text()))
@@ -39,16 +57,25 @@ test('the page links to the docs, except in the package', { timeout: 120_000 }, 
       page.getByRole('link', { name: 'Docs', exact: true }).click(),
     ])
     await docs.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Outbox' }).click()
-    await docs.waitForURL(`${base}docs/OUTBOX.html`)
+    await docs.waitForURL(`${base}docs/browser/outbox.html`)
 
     await docs.getByRole('button', { name: 'Search' }).click()
     await docs.locator('dialog input').fill('socket.request.max.bytes')
-    await docs.locator('dialog a[href*="CONFIGS.html#"]').first().click()
-    await docs.waitForURL(`${base}docs/CONFIGS.html#*`)
+    await docs.locator('dialog a[href*="configs.html#"]').first().click()
+    await docs.waitForURL(`${base}docs/reference/configs.html#*`)
+
+    await docs.goto(`${base}docs/API.html`, { waitUntil: 'commit' })
+    await docs.waitForURL(`${base}docs/reference/api.html`)
+    await docs.getByRole('article').getByRole('link', { name: 'tabmq/amqp', exact: true }).click()
+    await docs.waitForURL(`${base}docs/reference/api/tabmq/amqp/index.html`)
+    await docs.getByRole('button', { name: 'Search' }).click()
+    await docs.locator('dialog input').fill('forceTerminateTransaction')
+    await docs.locator('dialog a[href*="Admin.html#"]').first().click()
+    await docs.waitForURL(`${base}docs/reference/api/tabmq/interfaces/Admin.html#*`)
 
     await docs.setViewportSize({ width: 375, height: 700 })
     await docs.getByRole('button', { name: 'Menu' }).click()
-    await docs.getByRole('link', { name: 'Getting started' }).click()
+    await docs.getByRole('link', { name: 'Overview' }).click()
     await docs.waitForURL(`${base}docs/index.html`)
     assert.ok(await docs.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'it fits on a phone')
     assert.deepEqual(problems, [])

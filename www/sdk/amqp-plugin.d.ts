@@ -1,6 +1,9 @@
-// `tabmq/amqp/plugin`: for the config of a bundler. In amqplib's files, and in no others, Node's modules and globals
-// become those of `tabmq/amqp/shims`.
+/**
+ * Bundler plugins that replace Node's modules and globals in amqplib's files, and in no others.
+ * @module tabmq/amqp/plugin
+ */
 
+/** The options of all three functions. */
 export interface Options {
   /** What amqplib's files require the shims from. Default: the path of this package's `amqp-shims.js`. */
   shims?: string

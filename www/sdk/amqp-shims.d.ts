@@ -1,4 +1,7 @@
-// `tabmq/amqp/shims`: lets unmodified amqplib run in a page. The bundler needs a plugin of `tabmq/amqp/plugin`.
+/**
+ * Lets unmodified amqplib run in a page. The bundler needs a plugin from `tabmq/amqp/plugin`.
+ * @module tabmq/amqp/shims
+ */
 
 /**
  * Sends amqplib's new connections to these queues, whatever the host and port of their URL. Returns a function that

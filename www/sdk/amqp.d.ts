@@ -1,4 +1,8 @@
-// tabmq/amqp, and by its other name tabmq/stomp: a RabbitMQ- and ActiveMQ-compatible queue server on a cluster. See API.md.
+/**
+ * The RabbitMQ-compatible and ActiveMQ-compatible queue server, which has its own script and wasm file. Start with
+ * {@link openQueues}. `tabmq/stomp` and `tabmq/amqp/inline` have the same exports.
+ * @module tabmq/amqp
+ */
 import type { Cluster } from './index.js'
 
 /**
@@ -12,7 +16,7 @@ export function openQueues(cluster: Cluster, options?: QueuesOptions): Promise<Q
 export function openQueues(options: JournalOptions & { standby: boolean }): Promise<Queues<StandbyState>>
 /**
  * In Node: starts a queue server that keeps its journal in a Kafka cluster that tabmq does not run. It takes over from a
- * running server, unless it is a standby. If it can't start, the running server goes on. See JOURNAL.md.
+ * running server, unless it is a standby. If it can't start, the running server goes on. See docs/operate/journal.md.
  */
 export function openQueues(options: JournalOptions): Promise<Queues>
 
@@ -115,6 +119,19 @@ export interface Login {
   password: string
 }
 
+/**
+ * The queue server of a cluster. It runs in the first tab that opens it, or in Node if the page has joined a cluster
+ * there. If that tab closes or does not respond for 8 seconds, the next tab starts it.
+ *
+ * If a broker is killed, connections stay open, and confirms wait for the next leader. During `cluster.snapshot()`,
+ * the server pauses while its journal is exported.
+ *
+ * It restarts when another tab becomes the cluster's owner, on `restore` and `reset`, and after it panics or runs
+ * out of memory. A restart closes all connections and keeps only durable state.
+ *
+ * Its state becomes `failed` after the sixth crash within 60 seconds, or when another process takes over the same
+ * `journal` and this one is no standby.
+ */
 export interface Queues<State = QueuesState> extends AsyncDisposable {
   readonly state: State
   readonly reason: string | undefined
@@ -159,6 +176,8 @@ export interface Queues<State = QueuesState> extends AsyncDisposable {
   /**
    * Closes this tab's connections. If the server runs in this tab, it shuts down cleanly, and another tab that has
    * opened the queues starts one. `cluster.close()` calls it.
+   *
+   * All callers of `openQueues` share this object. If several components use it, close only their connections.
    */
   close(): Promise<void>
 }

@@ -1,3 +1,7 @@
+/**
+ * A panel that shows your app's cluster. See docs/browser/devtools.md.
+ * @module tabmq/devtools
+ */
 import type { Cluster } from './index.js'
 
 export interface DevtoolsOptions {

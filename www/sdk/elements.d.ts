@@ -1,4 +1,7 @@
-// Importing 'tabmq/elements' defines two elements. LAB.md has their attributes.
+/**
+ * Importing this entry defines `<tabmq-lab>` and `<tabmq-cluster>`. See docs/browser/devtools.md.
+ * @module tabmq/elements
+ */
 import type { Cluster } from './index.js'
 
 interface ClusterProperty {

@@ -1,2 +1,5 @@
-// The script of the SharedWorker in which tabs meet. It is started, not imported: give its URL as `hubUrl`.
+/**
+ * The script of the SharedWorker that connects the tabs. Don't import it, but pass its URL as `hubUrl`.
+ * @module tabmq/hub.js
+ */
 export {}

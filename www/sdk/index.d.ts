@@ -1,4 +1,11 @@
-// Types of tabmq. Everything that kafkajs (2.2) has, too, has kafkajs's types.
+/**
+ * The Kafka-compatible cluster and its clients. Start with {@link createCluster}, which returns a {@link Cluster}.
+ * What kafkajs 2.2 also has is typed as in kafkajs.
+ *
+ * The objects have private fields, which a `Proxy` hides. Vue and Svelte neither wrap them nor track their properties.
+ * If your state library wraps every class instance, exclude them from it.
+ * @module tabmq
+ */
 /// <reference lib="esnext.disposable" />
 import type {
   AdminEventPayloads,
@@ -60,9 +67,9 @@ export interface ClusterOptions {
    * 'users:3:compact'. A topic that exists stays as it is.
    */
   topics?: (string | TopicSpec)[]
-  /** The id of a new cluster, 1 to 64 ASCII characters; by default a random one. A stored cluster keeps its own, with a warning. */
+  /** The id of a new cluster, 1 to 64 ASCII characters without spaces; by default a random one. A stored cluster keeps its own, with a warning. */
   clusterId?: string
-  /** Node only: keeps the data in this folder, which one process can have open. See STORAGE.md. */
+  /** Node only: keeps the data in this folder, which one process can have open. See docs/operate/data.md. */
   dataDir?: string
   /** For a cluster in memory: a broker that stores so many bytes refuses records. From 1 MiB to 3 GiB. */
   memoryBytes?: number
@@ -96,7 +103,7 @@ export interface ClusterOptions {
   /** Closes the cluster, while it opens or later. `AbortSignal.timeout()` limits only the time for opening. */
   signal?: AbortSignal
   /**
-   * The URL of tabmq_bg.wasm, in Node also its path. Needed only if the bundler did not copy the file: see BUNDLERS.md.
+   * The URL of tabmq_bg.wasm, in Node also its path. Needed only if the bundler did not copy the file: see docs/browser/frameworks.md.
    */
   wasmUrl?: string | URL
   /** The URL of worker.js, for pages whose Content-Security-Policy forbids `blob:` workers. */
@@ -105,6 +112,12 @@ export interface ClusterOptions {
   hubUrl?: string | URL
 }
 
+/**
+ * Opens a cluster, and creates it if it does not exist.
+ *
+ * It waits for earlier calls in the same page that are opening, closing or destroying the same stored cluster. Each
+ * call returns its own object, which you close separately.
+ */
 export function createCluster(options?: ClusterOptions): Promise<Cluster>
 
 /**
@@ -229,9 +242,9 @@ export interface ListenOptions {
    * `advertised.listeners` and `listener.security.protocol.map`, or else one.
    */
   listeners?: ListenerOptions[]
-  /** The password of each user. All ports then ask for a login, except listeners without SASL: see LOGINS.md. */
+  /** The password of each user. The brokers then ask for a login, except on listeners without SASL: see docs/node/access.md. */
   users?: Record<string, string>
-  /** A certificate and its key, in PEM. All ports then speak TLS, except listeners without SSL. */
+  /** A certificate and its key, in PEM. The ports of `listen` then speak TLS, except listeners without SSL. */
   tls?: { cert: string | Uint8Array; key: string | Uint8Array }
   /**
    * A port for RabbitMQ's clients, on `host`; 0: a free one. This starts the queue server of 'tabmq/amqp', which has the
@@ -300,6 +313,7 @@ export interface WaitOptions {
   signal?: AbortSignal
 }
 
+/** An open cluster, from {@link createCluster} or {@link joinCluster}. */
 export interface Cluster extends AsyncDisposable {
   readonly name: string
   /**
@@ -321,7 +335,9 @@ export interface Cluster extends AsyncDisposable {
    * writes of the other tab have no effect.
    */
   takeOver(options?: WaitOptions): Promise<void>
+  /** Returns a factory for producers, consumers, tables and admin clients. */
   kafka(options?: KafkaOptions): Kafka
+  /** The current state of each broker. */
   brokers(): Broker[]
   /**
    * Metrics of the cluster and of each running broker since its start, named as Kafka's JMX beans. `rate` is per
@@ -369,6 +385,7 @@ export interface Cluster extends AsyncDisposable {
    * with the errors of `admin.addRaftVoter` and `removeRaftVoter`.
    */
   addVoter(id: number, options?: WaitOptions): Promise<void>
+  /** Makes a voter of the quorum an observer (KIP-853). See `addVoter`. */
   removeVoter(id: number, options?: WaitOptions): Promise<void>
   /**
    * Removes a broker permanently. Its leaderships and replicas move to other brokers while clients keep reading and
@@ -381,6 +398,7 @@ export interface Cluster extends AsyncDisposable {
    * only ends the wait, not the moves.
    */
   decommission(id: number, options?: WaitOptions): Promise<void>
+  /** Cuts the link between two brokers, or delays or drops its messages. */
   setLink(from: number, to: number, faults?: LinkFaults): void
   /**
    * Node only: lets the next requests of clients fail, wait, or lose their response. A request gets the oldest that fits.
@@ -389,16 +407,24 @@ export interface Cluster extends AsyncDisposable {
   injectFault(fault: Fault): InjectedFault & void
   /** The injected faults that are not used up, each with the `count` that is left. */
   pendingFaults(): Fault[]
-  /** Removes them. */
+  /** Removes all injected faults. */
   clearFaults(): void
-  /** The first listener also gets earlier discrete events, at most 1000, such as those from opening the cluster. */
+  /**
+   * Adds a listener, and returns a function that removes it. {@link ClusterEventFacts} has the fields of each event.
+   * The first listener also gets earlier discrete events, at most 1000, such as those from opening the cluster.
+   *
+   * Brokers send their events every 16 ms. One with more than 32 busy replicas can delay frequent events by up to a second.
+   */
   on(name: 'event', listener: (event: ClusterEvent) => void): () => void
+  /** The brokers' addresses for `socketFactory` and `connect`. For TCP ports, use `listen`. */
   bootstrapServers(): string[]
   /**
    * Opens a port that carries Kafka's protocol as bytes: post an ArrayBuffer or a Uint8Array. `null` closes it, from
    * either end. For flow control, post 0 first, and later
    * the number of bytes read since the last report. The broker then sends at most 100 kB and one response more than you
    * have read.
+   *
+   * Throws if the broker is down.
    */
   connect(host: string, port: number): Port
   /** The option `socketFactory` for the unmodified kafkajs. */
@@ -416,6 +442,8 @@ export interface Cluster extends AsyncDisposable {
    * Node only: serves tabmq's page for this cluster: its topics, records, groups and brokers, and buttons that change
    * them. Resolves with the page's address, which contains a secret: whoever knows it can use the cluster. Rejects with
    * TabmqListenError if the port is in use. The page is served until `close`.
+   *
+   * From this call on, the traffic of the queues is recorded for the page.
    */
   ui(options?: {
     /** Default 0: any free port. */
@@ -451,9 +479,11 @@ export interface Cluster extends AsyncDisposable {
    *
    * Also deletes all queues and exchanges of tabmq/amqp, and closes their connections. Resolves when the queue server
    * runs again, also a killed one, with the definitions that were given to `openQueues`.
+   *
+   * SCRAM credentials return to their initial state, too.
    */
   reset(options?: WaitOptions): Promise<void>
-  /** Installs globalThis.__kafkaConnect(host, port). */
+  /** Makes `connect` available as `globalThis.__kafkaConnect(host, port)`. */
   exposeConnect(): void
   /**
    * Makes a client for another worker, so that its records don't pass through this thread. Transfer `port` to the
@@ -464,7 +494,7 @@ export interface Cluster extends AsyncDisposable {
   lend(): { port: Port; end(options?: { leaveGroups?: boolean }): void }
   /**
    * An outbox: takes the records of a topic to a server, in the order of each key, until the server has accepted them.
-   * One tab at a time does it; another one continues when that one is closed. OUTBOX.md has the details.
+   * One tab at a time does it; another one continues when that one is closed. docs/browser/outbox.md has the details.
    *
    * Resolves when this tab sends, or waits to take over. Creates the topic if it is missing, and sets its retention so
    * that nothing is deleted before the server has it.
@@ -475,6 +505,8 @@ export interface Cluster extends AsyncDisposable {
    * by itself. `full`: true while the quota is reached. Then brokers refuse records (KAFKA_STORAGE_ERROR, retriable)
    * and producers wait. Everything else works: consumers read, and topics can be exported and deleted. Producing
    * continues when there is room.
+   *
+   * After `joinCluster`, it reports Node's data folder, or a usage of 0 and an infinite quota if there is none.
    */
   storage(): Promise<{ usage: number; quota: number; persisted: boolean; full: boolean }>
   /** Asks the browser not to clear this origin's storage by itself. True if it agrees. The browser may ask the user. */
@@ -541,7 +573,11 @@ export interface Cluster extends AsyncDisposable {
    * that record is committed.
    */
   close(): Promise<void>
-  /** Closes the cluster in all tabs, and deletes its data. */
+  /**
+   * Closes the cluster in all tabs, and deletes its data.
+   *
+   * It also works after `close`. If the cluster is open elsewhere by then, it rejects with TabmqClusterInUseError.
+   */
   destroy(): Promise<void>
 }
 
@@ -549,8 +585,10 @@ export interface UpstreamOptions {
   topic: string
   /**
    * Takes records of one key to the server. If it resolves with an HTTP response, the records are delivered when that is
-   * a 2xx, not redirected, and no page of HTML. Other results count as delivered, except `false` and errors. OUTBOX.md has
-   * the table. Throw a `RejectError` for records that the server will never accept: they become dead letters. After any
+   * a 2xx, not redirected, and no page of HTML. Other results count as delivered, except `false` and errors. See
+   * docs/browser/outbox.md.
+   *
+   * Throw a `RejectError` for records that the server will never accept: they become dead letters. After any
    * other error, the records are sent again.
    *
    * `signal` is aborted after `timeout`. Pass it on to `fetch`.
@@ -710,7 +748,7 @@ export interface RemoteKafka
 }
 /**
  * Connects to a Kafka cluster outside this program. The clients are the same as those of `cluster.kafka()`. Node
- * connects over TCP; a page needs `npx tabmq pipe`: see CONNECT.md. Rejects with
+ * connects over TCP; a page needs `npx tabmq pipe`: see docs/brokers/external.md. Rejects with
  * KafkaJSSASLAuthenticationError if the login is refused.
  *
  * Resolves when a broker has answered. Rejects with KafkaJSConnectionError if none begins to within 10 s, or within
@@ -740,7 +778,7 @@ export interface MirrorOptions {
  * missing are created with the configs of the source. Rejects if a topic is deleted during the copy, on either side.
  *
  * Each record is copied once. If the copy was interrupted, call `mirror` again: it goes on after the last committed
- * record. Of two copies of the same topic the newer one goes on, and the older one rejects. CONNECT.md has the details.
+ * record. Of two copies of the same topic the newer one goes on, and the older one rejects. docs/brokers/external.md has the details.
  */
 export function mirror(options: MirrorOptions): Promise<{ records: number }>
 
@@ -846,7 +884,7 @@ export interface MigrationReport extends MigrationPlan {
  * It never changes the source's data or overwrites the target's. Call it again to resume, or to copy what is new.
  *
  * If the plan can't run, it writes nothing, and rejects with a KafkaJSNonRetriableError that has the `plan` as a
- * property. MIGRATE.md has the details.
+ * property. docs/operate/migrate.md has the details.
  */
 export function migrate(options: MigrateOptions): Promise<MigrationReport>
 
@@ -919,7 +957,11 @@ export interface InspectedBatch extends BatchHeader {
    */
   fieldEnds: Uint32Array[]
 }
-/** Decodes one whole batch. Throws KafkaJSNonRetriableError with the reason if it is invalid. */
+/**
+ * Decodes one whole batch. Throws KafkaJSNonRetriableError with the reason if it is invalid.
+ *
+ * A cluster must have been opened before.
+ */
 export function inspectBatch(batch: Uint8Array): InspectedBatch
 /**
  * Checks files like `importTopic`, without creating anything. TabmqFileError names the file and the position of the
@@ -1004,6 +1046,7 @@ export interface KafkaOptions {
   /** For handlers of consumers. Requests are always retried until their deadline. */
   retry?: RetryOptions
 }
+/** Creates clients with the API of kafkajs 2.2. See docs/brokers/kafka.md for the differences. */
 export interface Kafka {
   admin(options?: AdminOptions): Admin
   producer(options?: ProducerOptions): Producer
@@ -1011,9 +1054,13 @@ export interface Kafka {
   consumer<T = Value>(options: ConsumerOptions<T>): Consumer<T>
   shareConsumer<T = any>(options: ShareConsumerOptions<T> & { decode: 'json' }): ShareConsumer<T>
   shareConsumer<T = Value>(options: ShareConsumerOptions<T>): ShareConsumer<T>
-  /** Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See FRAMEWORKS.md. */
+  /** Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See docs/browser/frameworks.md. */
   table<T = any>(options: TableOptions<T> & { decode: 'json' }): Table<T>
   table<T = Value>(options: TableOptions<T>): Table<T>
+  /**
+   * The clients' logger. At `logLevel.DEBUG`, it logs the API, version, correlation id and size of every request and
+   * response.
+   */
   logger(): Logger
 }
 
@@ -1452,12 +1499,12 @@ export interface Consumer<T = Value> extends AsyncDisposable, AsyncIterable<Each
   /**
    * Waits up to requestTimeout for handlers to finish their current records, then leaves the group. You can call `run`
    * again. A handler or a loop may await it: then it resolves at once, and the consumer stops
-   * when that record is finished. In Firefox and Safari such a call can take requestTimeout: see KAFKAJS.md.
+   * when that record is finished. In Firefox and Safari such a call can take requestTimeout.
    */
   stop(): Promise<void>
   /**
    * Like `stop`. Both cancel a pending `connect`, `subscribe` or `run`. You can connect, subscribe and run the consumer
-   * again.
+   * again, so use the option `signal` if your code awaits anything else before it calls `run`.
    */
   disconnect(): Promise<void>
 }
@@ -1550,7 +1597,7 @@ export interface ShareConsumer<T = Value> extends AsyncDisposable, AsyncIterable
    * Waits up to requestTimeout for the running handlers, acknowledges their records, releases all others, and leaves
    * the group. You can call `run` again. A handler or the body of a loop may await it. Then it resolves at once: the
    * consumer stops when the handler or the body has ended, and then emits STOP. In Firefox and Safari such a call can take
-   * requestTimeout: see KAFKAJS.md.
+   * requestTimeout.
    */
   stop(): Promise<void>
   /** Like `stop`. */
@@ -1857,7 +1904,7 @@ export interface Admin extends AsyncDisposable {
   describeGroups(groupIds: string[]): Promise<{ groups: GroupDescription[] }>
   /** Rejects with KafkaJSDeleteGroupsError if some of the groups were not deleted. */
   deleteGroups(groupIds: string[]): Promise<{ groupId: string; errorCode: number }[]>
-  /** Lists the transactional ids of producers that match everything given. Not in kafkajs, like all calls below. */
+  /** Lists the transactional ids of producers that match everything given. Not in kafkajs. */
   listTransactions(options?: {
     states?: string[]
     producerIds?: number[]
@@ -1866,9 +1913,9 @@ export interface Admin extends AsyncDisposable {
     /** A regular expression for the whole transactional id. */
     transactionalIdPattern?: string
   }): Promise<{ transactions: TransactionListing[] }>
-  /** Rejects with TRANSACTIONAL_ID_NOT_FOUND if there is no such id. */
+  /** Rejects with TRANSACTIONAL_ID_NOT_FOUND if there is no such id. Not in kafkajs. */
   describeTransactions(transactionalIds: string[]): Promise<{ transactions: TransactionDescription[] }>
-  /** The producers that have written to the partitions; without `partitions`, to all of the topic. */
+  /** The producers that have written to the partitions; without `partitions`, to all of the topic. Not in kafkajs. */
   describeProducers(options: {
     topic: string
     partitions?: number[]
@@ -1877,12 +1924,12 @@ export interface Admin extends AsyncDisposable {
    * Aborts a hanging transaction in one partition: one that blocks `read_committed` consumers there, while its
    * coordinator has ended it or does not know it. `startOffset` is the `currentTransactionStartOffset` of
    * `describeProducers`. Rejects with TabmqOptionError if no transaction begins there. For one that its coordinator has
-   * open, use `forceTerminateTransaction`.
+   * open, use `forceTerminateTransaction`. Not in kafkajs.
    */
   abortTransaction(options: { topic: string; partition: number; startOffset: string | number }): Promise<void>
   /**
    * Aborts the open transaction of a transactional id, if there is one. The producer that has it is fenced: its next
-   * call fails.
+   * call fails. Not in kafkajs.
    */
   forceTerminateTransaction(transactionalId: string): Promise<void>
 }
@@ -1932,11 +1979,20 @@ export const Partitioners: {
 export function partitionOfKey(key: string | Uint8Array, partitions: number): number
 export const logLevel: { NOTHING: 0; ERROR: 1; WARN: 2; INFO: 4; DEBUG: 5 }
 
+/** The base class of the package's errors. */
 export class KafkaJSError extends Error {
+  /** True if a retry may succeed. */
   readonly retriable: boolean
-  /** The error as a code with values. Errors that only a mistake in the program causes may have none. */
+  /**
+   * The error as a code with values. Errors that only a mistake in the program causes may have none.
+   *
+   * A broker's error has Kafka's name as its code, unless the client can determine the cause, as for `invalidConfig`
+   * or `recordTooLarge`. Its `type` is still Kafka's name then. `values` includes `topic` and `partition` where they
+   * apply. TabmqSnapshotError has `why` instead.
+   */
   readonly coded?: Coded
 }
+/** The call can't succeed, for example because the cluster is closed. */
 export class KafkaJSNonRetriableError extends KafkaJSError {}
 /** A broker responded with one of Kafka's error codes. */
 export class KafkaJSProtocolError extends KafkaJSError {
@@ -1971,11 +2027,14 @@ export class KafkaJSNumberOfRetriesExceeded extends KafkaJSNonRetriableError {
   readonly retryCount: number
   readonly retryTime: number
 }
+/** A broker or a `tabmq` command is unreachable, or no tab is running the brokers. */
 export class KafkaJSConnectionError extends KafkaJSError {
   /** If the cluster wants a login and `sasl` is missing: the mechanisms that it offers. */
   readonly mechanisms?: string[]
 }
+/** A request got no response in time. It may still have taken effect. */
 export class KafkaJSRequestTimeoutError extends KafkaJSError {}
+/** A wait timed out, such as the wait for a consumer's assignment or a topic's leaders. */
 export class KafkaJSTimeout extends KafkaJSNonRetriableError {}
 /** A broker has refused the login, or has failed to prove that it knows the password. */
 export class KafkaJSSASLAuthenticationError extends KafkaJSNonRetriableError {}
@@ -1984,6 +2043,7 @@ export class KafkaJSSASLAuthenticationError extends KafkaJSNonRetriableError {}
  * it a dead letter. A consumer does not retry it: see its option `onFailure`.
  */
 export class RejectError extends KafkaJSNonRetriableError {}
+/** An option is unknown or has an invalid value. */
 export class TabmqOptionError extends KafkaJSNonRetriableError {
   readonly option: string
 }
@@ -2009,6 +2069,7 @@ export class TabmqFileError extends KafkaJSNonRetriableError {
   readonly file: string
   readonly byte: number
 }
+/** A cluster, a broker or the queue server did not start. */
 export class TabmqStartError extends KafkaJSNonRetriableError {}
 /** A TCP port can't be opened. `code` is Node's: 'EADDRINUSE' if another program has the port. */
 export class TabmqListenError extends KafkaJSNonRetriableError {

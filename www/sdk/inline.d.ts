@@ -1,2 +1,5 @@
-// The package with its wasm in the script itself: the same functions, and no file to find at run time.
+/**
+ * The same exports as `tabmq`, with the wasm embedded in the script.
+ * @module tabmq/inline
+ */
 export * from './index.js'

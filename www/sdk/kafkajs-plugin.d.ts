@@ -1,4 +1,7 @@
-// `tabmq/kafkajs/plugin`: bundler plugins that replace Node's modules and globals in kafkajs's files, and in no others.
+/**
+ * Bundler plugins that replace Node's modules and globals in kafkajs's files, and in no others.
+ * @module tabmq/kafkajs/plugin
+ */
 import type { amqplibForEsbuild, amqplibForVite } from './amqp-plugin.js'
 
 export interface Options {

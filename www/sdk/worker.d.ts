@@ -1,2 +1,6 @@
-// The script of a broker's worker. It is started, not imported: give its URL as `workerUrl`.
+/**
+ * The script of a broker's worker. Don't import it, but pass its URL as `workerUrl`. `tabmq/amqp-worker.js` is the
+ * same for `openQueues`.
+ * @module tabmq/worker.js
+ */
 export {}
