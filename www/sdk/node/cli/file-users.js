@@ -39,9 +39,10 @@ export async function keepChangedUsers(queues, users, folder, isNew) {
   for (const { name, password } of isNew || created.length > 0 ? [] : users) {
     const path = `/api/users/${encodeURIComponent(name)}`
     const stored = await call('GET', path)
-    if (stored && !hasPassword(JSON.parse(stored), password))
+    if (!stored) console.warn(`tabmq: the compose file adds the user ${printable(name)}, which the stored data lacks`)
+    else if (!hasPassword(JSON.parse(stored), password))
       console.warn(`tabmq: the compose file's password replaces the stored one of the user ${printable(name)}`)
-    else if (stored && file) paths.push(path)
+    else if (file) paths.push(path)
   }
   const before = await Promise.all(paths.map((path) => call('GET', path)))
   return async () => {
