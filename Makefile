@@ -45,7 +45,7 @@ doc:            ## the package's reference in target/doc/package/, the Rust docu
 	@scripts/api-reference.sh
 	@RUSTDOCFLAGS='-D warnings' cargo doc --no-deps --document-private-items
 
-bench: build    ## measure the figures of docs/BENCHMARKS.md (minutes; only some: make bench ARGS='stores kafka')
+bench: build    ## measure the figures of docs/reference/benchmarks.md (minutes; only some: make bench ARGS='stores kafka')
 	@node benches/run.mjs $(ARGS)
 
 setup:          ## only install the tools, those of every test

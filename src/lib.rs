@@ -31,7 +31,7 @@
 //! # Ok::<(), tabmq::Error>(())
 //! ```
 //!
-//! The guide, `docs/RUST.md`, covers builds, tabs and errors.
+//! The guide, `docs/browser/rust.md`, covers builds, tabs and errors.
 
 mod internals;
 

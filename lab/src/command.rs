@@ -1,4 +1,4 @@
-//! The commands of a script. `docs/LAB.md` explains each field.
+//! The commands of a script. `docs/dev/lessons.md` explains each field.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,4 +1,4 @@
-//! Figures of a stage, such as `lost:shop`, and checks on them, such as `lost > 0 and isr:orders-0 == 2`. `docs/LAB.md`
+//! Figures of a stage, such as `lost:shop`, and checks on them, such as `lost > 0 and isr:orders-0 == 2`. `docs/dev/lessons.md`
 //! lists the figures.
 
 use std::collections::{BTreeMap, BTreeSet};

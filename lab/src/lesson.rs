@@ -1,5 +1,5 @@
 //! A lesson: steps with commands, played once for each setting of one knob. The cluster answers the lesson's question.
-//! `docs/LAB.md` has the format.
+//! `docs/dev/lessons.md` has the format.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;

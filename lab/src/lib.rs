@@ -1,5 +1,5 @@
 //! The Lab: the simulator's world, driven by a script. Build, seed and commands determine everything, so a run can go
-//! back and forth in time. `docs/LAB.md` is the guide.
+//! back and forth in time. `docs/dev/lessons.md` is the guide.
 //!
 //! ```text
 //! script ─► stage ─► actors, world ─► recorder ─► facts ─► why, diagram

@@ -1,5 +1,5 @@
 //! Simulates a whole cluster under virtual time, determined by one seed: real brokers on simulated hosts, real clients,
-//! and faults, while invariants are checked. `docs/SIMULATOR.md` is the guide.
+//! and faults, while invariants are checked. `docs/dev/testing.md` is the guide.
 //!
 //! - `world`: the brokers' hosts, the network and virtual time. `node` and `storage`: one host. `queue`: the events
 //!   that are scheduled, each a `happening`. `tap`: reports for the Lab. `wired`: one client's connections.

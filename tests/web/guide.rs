@@ -1,4 +1,4 @@
-//! The samples of docs/RUST.md, which tests/docs/rust-samples.test.mjs compares with this file.
+//! The samples of docs/browser/rust.md, which tests/docs/rust-samples.test.mjs compares with this file.
 
 use tabmq::{Cluster, Error, NewTopic, Profile, Record};
 use wasm_bindgen::prelude::*;

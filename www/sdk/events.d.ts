@@ -522,7 +522,7 @@ export interface ProducerEvents {
   REQUEST_TIMEOUT: 'producer.network.request_timeout'
   REQUEST_QUEUE_SIZE: 'producer.network.request_queue_size'
 }
-/** The events of requests are never emitted: see KAFKAJS.md. */
+/** The events of requests are never emitted: see docs/brokers/kafka.md. */
 export interface ProducerEventPayloads {
   'producer.connect': null
   'producer.disconnect': null

@@ -1,4 +1,4 @@
-//! The fields of the commands about queues. `docs/LAB.md` explains each.
+//! The fields of the commands about queues. `docs/dev/lessons.md` explains each.
 
 use std::ops::Deref;
 use std::rc::Rc;

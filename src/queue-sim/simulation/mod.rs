@@ -1,5 +1,5 @@
 //! Seeded runs of the queue server with AMQP and STOMP clients, under the faults of Kafka's simulator and some of its own.
-//! `docs/SIMULATOR.md` is the guide.
+//! `docs/dev/testing.md` is the guide.
 //!
 //! - `plan`: what a seed draws, with `layout` (the queues) and `fault`.
 //! - `workload`: the clients, each a `publisher`, a `consumer` or the `declarer`, on a `link`. `servers`: starts and ends servers.

@@ -1,4 +1,4 @@
-// The table "One message, any protocol" of docs/ACTIVEMQ.md: each protocol sends, and each receives.
+// One message in every protocol: each protocol sends, and each receives.
 import assert from 'node:assert/strict'
 import { lacksJava } from '../../support/activemq.mjs'
 import { until } from '../../support/node.mjs'

@@ -1,5 +1,5 @@
 // Uses the package, packed as for npm, in an app of each bundler. The app is built or served by the bundler's own command, with
-// no more settings than docs/BUNDLERS.md has, and opened in two tabs of Chromium.
+// no more settings than docs/browser/frameworks.md has, and opened in two tabs of Chromium.
 import assert from 'node:assert/strict'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'

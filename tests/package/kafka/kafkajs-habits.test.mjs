@@ -1,4 +1,4 @@
-// Programs written for kafkajs 2.2 behave the same here. docs/KAFKAJS.md lists the differences and their reasons.
+// Programs written for kafkajs 2.2 behave the same here. docs/brokers/kafka.md lists the differences and their reasons.
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
 import { openChromium, startSite } from '../../support/browser.mjs'

@@ -1,5 +1,5 @@
 // Results, events and errors have the fields that kafkajs's have. The same program runs with kafkajs and with the package's own
-// clients; docs/KAFKAJS.md has the reasons for the differences that are left.
+// clients; docs/brokers/kafka.md has the reasons for the differences that are left.
 import assert from 'node:assert/strict'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import '../../support/kafkajs/build.mjs'

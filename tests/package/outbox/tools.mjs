@@ -34,7 +34,7 @@ export async function serve(t, answer) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   defer(t, () => server.close().closeAllConnections())
   const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
-  /** The `send` of docs/OUTBOX.md. @param {string} path @param {RequestInit} [init] */
+  /** The `send` of docs/browser/outbox.md. @param {string} path @param {RequestInit} [init] */
   return (path, init) =>
     (/** @type {unknown} */ records, /** @type {{ signal: AbortSignal }} */ { signal }) =>
       fetch(`http://127.0.0.1:${port}${path}`, { method: 'POST', body: JSON.stringify(records), signal, ...init })

@@ -7,7 +7,7 @@ const cluster = await createCluster()
 const kafka = new Kafka({ brokers: cluster.bootstrapServers(), socketFactory: cluster.socketFactory() })
 const producers: Producer[] = [kafka.producer(), cluster.kafka().producer()]
 const consumers: Consumer[] = [kafka.consumer({ groupId: 'billing' })]
-// @ts-expect-error: its values are no Buffers (docs/KAFKAJS.md)
+// @ts-expect-error: its values are no Buffers (docs/brokers/kafka.md)
 consumers.push(cluster.kafka().consumer({ groupId: 'billing' }))
 await Promise.all(producers.map((producer) => producer.disconnect()))
 

@@ -1,4 +1,4 @@
-// The app in the picture of docs/DEVTOOLS.md.
+// The app in the picture of docs/browser/devtools.md.
 import { mountDevtools } from '/sdk/devtools.js'
 import { createCluster } from '/sdk/index.js'
 

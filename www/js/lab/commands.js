@@ -1,4 +1,4 @@
-// The commands and figures that forms offer. The engine checks them; docs/LAB.md explains them.
+// The commands and figures that forms offer. The engine checks them; docs/dev/lessons.md explains them.
 
 /** The kind of each field's value; a list has the choices. @type {Record<string, string | unknown[]>} */
 export const FIELDS = {

@@ -1,4 +1,4 @@
-// A lesson's file (docs/LAB.md), and what the engine answers when it has played one (lab/src/lesson.rs).
+// A lesson's file (docs/dev/lessons.md), and what the engine answers when it has played one (lab/src/lesson.rs).
 import type { Command, Count, Script } from './types.js'
 
 /** By language. */

@@ -1,6 +1,6 @@
 // What the Lab's engine takes and answers (lab/src/calls.rs). Times are in ms since the start of the run.
 
-/** docs/LAB.md lists the commands. */
+/** docs/dev/lessons.md lists the commands. */
 export type Command = { do: string; at?: number; [field: string]: any }
 export type Script = {
   version: number

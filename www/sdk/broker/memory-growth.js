@@ -1,5 +1,5 @@
 // Rust's allocator grows a wasm memory in small steps. Beyond some 60 MB, Node 20 collects all garbage at nearly every
-// step (docs/STORAGE.md). So a broker that keeps its records in memory grows in large steps.
+// step. So a broker that keeps its records in memory grows in large steps.
 
 const STEP_BYTES = 32 << 20
 /** Beyond this size a step might not fit, which would crash the broker early. */

@@ -1,5 +1,5 @@
 // Warnings about configs and quotas that the brokers check, store and describe as Kafka does, but that have no effect.
-// A test compares these names with docs/CONFIGS.md.
+// A test compares these names with docs/reference/configs.md.
 import { isBrokerConfig } from '../tabmq.js'
 import { ConfigResourceTypes } from '../base/index.js'
 

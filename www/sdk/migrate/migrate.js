@@ -1,4 +1,4 @@
-// Drives a migration: opens the source, makes the plans of all steps, and only then runs and verifies each. docs/MIGRATE.md
+// Drives a migration: opens the source, makes the plans of all steps, and only then runs and verifies each. docs/operate/migrate.md
 // says what it promises.
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError, TabmqOptionError } from '../base/index.js'
 import { asking, closingForMany, planRabbitmq } from '../platform/index.js'

@@ -1,5 +1,5 @@
 // Decides whether the server has accepted records, by what the program's `send` resolves with or throws. In doubt it has
-// not: a record that is sent twice has an id, and one that is deleted is gone. docs/OUTBOX.md has the table.
+// not: a record that is sent twice has an id, and one that is deleted is gone. docs/browser/outbox.md has the rules.
 import { KafkaJSError, RejectError, messageOf } from '../base/index.js'
 import { BEGINNING, HttpResponse } from './response.js'
 import { waitOf } from './retry-after.js'

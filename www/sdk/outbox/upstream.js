@@ -1,4 +1,4 @@
-// An outbox: takes the records of a topic to a server, by a function of the program. docs/OUTBOX.md says what it
+// An outbox: takes the records of a topic to a server, by a function of the program. docs/browser/outbox.md says what it
 // promises.
 //
 // All tabs that call `cluster.upstream` are members of one group, and one of them has all partitions (outbox/only-one.js).

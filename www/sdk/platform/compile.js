@@ -6,7 +6,7 @@ import { embeddedWasm } from './wasm-text.js'
 
 /** The first bytes of every wasm file. */
 const MAGIC = [0, 0x61, 0x73, 0x6d]
-const HELP = `Import the package as '${INLINE_NAME}', which needs no file, or set wasmUrl to where ${WASM_NAME} is (BUNDLERS.md in the package)`
+const HELP = `Import the package as '${INLINE_NAME}', which needs no file, or set wasmUrl to where ${WASM_NAME} is (docs/browser/frameworks.md in the package)`
 
 /** @param {string | URL} [given] the URL of the wasm; by default the package's own */
 export async function compile(given) {

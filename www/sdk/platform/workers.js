@@ -54,7 +54,7 @@ export async function startWorker(given, name, trust = trusted) {
   throw new TabmqStartError(
     coded(
       'scriptNotLoaded',
-      `its script could not be loaded ({cause}). Set workerUrl to the URL of ${WORKER_NAME}, or allow worker-src blob: in the page's Content-Security-Policy (BUNDLERS.md in the package)`,
+      `its script could not be loaded ({cause}). Set workerUrl to the URL of ${WORKER_NAME}, or allow worker-src blob: in the page's Content-Security-Policy (docs/browser/frameworks.md in the package)`,
       { cause: refusals.join('; ') },
     ),
   )

@@ -1,4 +1,4 @@
-// Copies topics from one cluster to another. docs/CONNECT.md says what it promises; mirrored-topic.js does the work.
+// Copies topics from one cluster to another. docs/brokers/external.md says what it promises; mirrored-topic.js does the work.
 import {
   JOURNAL_TOPIC,
   TabmqOptionError,

@@ -346,7 +346,9 @@ export class Ownership {
       refused: (why) => this.#turnedAway(why),
       apart: () => {
         if (this.#opening)
-          this.#turnedAway('its browser does not start the SharedWorker in which the two would meet (see BUNDLERS.md)')
+          this.#turnedAway(
+            'its browser does not start the SharedWorker in which the two would meet (see docs/browser/frameworks.md)',
+          )
       },
       silent: () => this.#replace(null),
     })

@@ -1,4 +1,4 @@
-//! The fields of `sender` and `receiver`. `docs/LAB.md` explains each.
+//! The fields of `sender` and `receiver`. `docs/dev/lessons.md` explains each.
 
 use std::fmt;
 use std::ops::Deref;

@@ -1,4 +1,4 @@
-// Checks the table of permissions in docs/CONNECT.md with Apache Kafka: `make compare`. Each call works with exactly its ACLs,
+// Checks the clients' permissions with Apache Kafka: `make compare`. Each call works with exactly its ACLs,
 // and fails by name without each of them.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// Sends and reads with unmodified kafkajs and amqplib. apps.mjs takes sample.js from docs/BUNDLERS.md.
+// Sends and reads with unmodified kafkajs and amqplib. apps.mjs takes sample.js from docs/browser/frameworks.md.
 import amqplib from 'amqplib'
 import { Kafka, logLevel } from 'kafkajs'
 import { Buffer, useQueues } from 'tabmq/amqp/shims'

@@ -1,5 +1,5 @@
 // Warnings about options that the clients accept, so that programs for kafkajs run, but that have no effect.
-// docs/KAFKAJS.md lists them.
+// docs/reference/settings.md lists them.
 
 /**
  * Warns about each option that has a value in `given`, and a reason for being ignored.

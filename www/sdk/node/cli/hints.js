@@ -30,5 +30,5 @@ export function securityHint(ports) {
   if (needs.length === 0) return ''
   const isForAll = ports.every((port) => needsOf([port]).length === needs.length)
   const sentence = isForAll ? `Clients need ${needs.join(' and ')}` : `Some ports need ${needs.join(' or ')}`
-  return `${sentence}: see LOGINS.md in the package.\n`
+  return `${sentence}: see docs/node/access.md in the package.\n`
 }

@@ -1,5 +1,5 @@
 // The folder of a cluster with a `dataDir`: its format's version and catalog in tabmq.json, and a folder for each broker.
-// docs/STORAGE.md describes it.
+// docs/dev/formats.md describes it.
 import fs from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'

@@ -1,4 +1,4 @@
-// The control port's routes for injected faults (docs/FAULTS.md).
+// The control port's routes for injected faults (docs/node/tests.md).
 import { Located, Refusal } from './port.js'
 
 /** The number of faults whose paths stay valid. Beyond it, the oldest that is not pending is forgotten. */

@@ -1,4 +1,4 @@
-// The step of a migration that moves the queues to RabbitMQ. docs/MIGRATE.md says what it promises.
+// The step of a migration that moves the queues to RabbitMQ. docs/operate/migrate.md says what it promises.
 import { JOURNAL_TOPIC, TabmqOptionError } from '../../../base/index.js'
 import { addressOf, apiAddressOf } from './address.js'
 import { Api, pathOf } from './api.js'
