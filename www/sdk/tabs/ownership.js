@@ -347,7 +347,7 @@ export class Ownership {
       apart: () => {
         if (this.#opening)
           this.#turnedAway(
-            'its browser does not start the SharedWorker in which the two would meet (see docs/browser/frameworks.md)',
+            'its browser does not start the SharedWorker in which the two would meet (see docs/browser/tabs.md)',
           )
       },
       silent: () => this.#replace(null),
