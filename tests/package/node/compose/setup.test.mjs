@@ -177,6 +177,7 @@ test('a user is added behind a wait or a check for that user, and behind nothing
     [`for i in $(seq 30); do curl -s mq && break; [ $i = 30 ] && exit 1; sleep 1; done; ${add}`, 'u'],
     [`command -v rabbitmqctl || exit 1; dockerize -wait tcp://mq:5672 && ${add}`, 'u'],
     [`set -e; w() { for i in 1 2; do curl -f mq:15672/api/overview && return 0; done; return 1; }; w; ${add}`, 'u'],
+    [`for i in $(seq 3); do is-dev || exit 1; sleep 1; done; ${add}`, ''],
     [`[ 01 -ne 1 ] && ${add}`, ''],
     [`rabbitmqctl list_users | grep other || ${add}`, ''],
     [`rabbitmqctl list_users | grep -v u || ${add}`, ''],
@@ -195,6 +196,7 @@ test('a password that a script may change closes the ports, unless it stays the 
     [ensure('u'), ensure('guest'), 'is-prod && rabbitmqadmin import /in/users.json'].map(doubtsOf),
     [0, 1, 1],
   )
+  assert.equal(doubtsOf('curl -fu u:p mq:15672/api/overview && exit 0; rabbitmqctl delete_user guest'), 1)
   assert.equal(doubtsOf('CTL=$(which rabbitmqctl); $CTL delete_user guest'), 1)
   assert.equal(withScript(t, 'su rabbitmq -c "rabbitmqctl delete_user guest"').queueServices[0].admitsGuest, false)
   assert.match(withScript(t, 'sh /in/gone.sh').warnings.join(), /gone.sh of init, which is missing/)

@@ -37,7 +37,7 @@ const DECLARES = /^(export|local|declare|readonly)$/
 const TEST = /^(test|\[\[?)$/
 /** Steps do work or wait for a broker, and count as successful. Any other program may be a question, as a lookup is. */
 const STEP =
-  /^(timeout \S+ )?(\S*\/)?(echo|printf|sleep|set|unset|cd|cp|ln|tee|mv|rm|mkdir|touch|chmod|chown|sed|apk|apt-get|nc|cub|rpk|dockerize|(command -v|which) rabbitmq\w+|curl .{0,200}:15672\/?(api\/(overview|health|alive)\S*)?|docker\/\w+|(wait|kafka-|rabbitmq)[\w.-]*)( |$)/
+  /^(timeout \S+ )?(\S*\/)?(echo|printf|sleep|set|unset|cd|cp|ln|tee|mv|rm|mkdir|touch|chmod|chown|sed|apk|apt-get|nc|cub|rpk|dockerize|(command -v|which) rabbitmq\w+|curl(?!.{0,200}( -\w{0,9}u| --user|@)) .{0,200}:15672\/?(api\/(overview|health|alive)\S*)?|docker\/\w+|(wait|kafka-|rabbitmq)[\w.-]*)( |$)/
 const LOOKUP =
   / (--)?describe | show (?!overview)| authenticate_user | list_\w*permissions|(?= list).{0,99} (-p|--vhost)|^\S*-consumer/
 const USER_LOOKUP = /rabbitmqctl.{0,99} (?:authenticate_user|list_users.{0,99} grep(?: -[qwxiEF]+)*) (\S+)/
@@ -359,7 +359,7 @@ export function commandsOf(starts, files, missing) {
         // An unknown list may be empty.
         when(isCounted || item !== UNKNOWN || undefined, false, () => leftBy(['continue'], () => walk(commands)))
       }
-      if (!isCounted) return
+      if (!isCounted || !body.some(({ words }) => /^(break|return)$/.test(words[0]))) return
     } else
       // The number of passes is not known. The third one stands for all later ones.
       for (let pass = 0, from = -1; pass < 3 && from < assigned.length && !jump; pass++) {

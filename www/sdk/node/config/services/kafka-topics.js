@@ -51,7 +51,7 @@ export function withCommands(known, services) {
         form: JSON.stringify([numPartitions, replicationFactor, configEntries]),
       }),
     ),
-    ...[...known, ...created].flatMap(({ topic, configEntries = [] }) =>
+    ...[...known, ...created.filter((one) => !one.isUndecided)].flatMap(({ topic, configEntries = [] }) =>
       configEntries.map((config) => ({ key: `${topic} ${config.name}`, form: config.value })),
     ),
     ...altered.flatMap(({ words, name, configs, isUndecided }) =>
