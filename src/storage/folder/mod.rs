@@ -215,6 +215,9 @@ impl Folder {
         // A truncated file is still written, so that the next start finds a hole and not a torn write.
         let sizes =
             additions.iter().try_for_each(|it| files::check_size(&mut *self.files, it.file, it.at.into()));
+        if !matches!(sizes, Ok(()) | Err(IoError::Deleted)) {
+            return sizes;
+        }
         let result = self
             .add(&additions, replaces || log.topic_id == TopicId::METADATA)
             .and_then(|()| self.commit(&changes));
