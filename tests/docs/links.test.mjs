@@ -100,12 +100,11 @@ test("the README's table has each page of docs/", () => {
   )
 })
 
-test('the pages that newcomers read first say how to install the package before they say npx tabmq', () => {
+test('no page says npx tabmq before it says how to install the package', () => {
   // Without the package, npx would download whatever has that name on the registry.
   const isEarly = (/** @type {string} */ page) => {
     const [before, ...after] = read(page).split('npx tabmq')
     return after.length > 0 && !/npm install \S*(git\+|tabmq\.tgz)|install\.md[#)]/.test(before)
   }
-  const first = ['README.md', 'www/sdk/README.md', 'docs/browser/quick-start.md', ...pagesIn('docs/start')]
-  assert.deepEqual(first.filter(isEarly), [])
+  assert.deepEqual(PAGES.filter(isEarly), [])
 })
