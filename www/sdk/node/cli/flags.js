@@ -258,7 +258,7 @@ export const CLUSTER = {
   },
   exits: {
     0: STOPPED,
-    1: 'The command failed, for example because a port is in use. With `--journal`, the queue server may have failed or been replaced.',
+    1: 'The command failed, for example because a port is in use or its data files were deleted. With `--journal`, the queue server may have failed or been replaced.',
     2: 'A flag, a config or an input file is invalid.',
   },
   commands: { attach: ATTACH, pipe: PIPE, migrate: MIGRATE, salvage: SALVAGE, 'accept-loss': ACCEPT_LOSS },
