@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { job } from './job.mjs'
 import { fromRoot } from './tools.mjs'
 
-/** The commit of 0.3.0. */
-const RELEASE = '3576a2af'
+/** The commit of 0.4.0. */
+const RELEASE = '322de5ff'
 
 /** The folder of `--baseline`, or else that of the release, which is built on first use. */
 export function baselineBuild() {
