@@ -21,12 +21,11 @@ async function withDatabases(t, databases, settings = {}) {
   return { site, browser, page }
 }
 
-// The first release's cluster takes every step of the upgrade, so it is opened with both engines.
 for (const commit of RELEASES)
-  for (const engine of commit === RELEASES[0] ? ENGINES : [undefined]) {
-    const register = commit === RELEASES.at(-1) ? test : testMore
+  for (const engine of ENGINES) {
+    const register = commit === RELEASES.at(-1) && engine === 'LevelDB' ? test : testMore
     register(
-      `a cluster of ${commit} opens whole, has every feature, and is then refused by the releases (${engine ?? 'default engine'})`,
+      `a cluster of ${commit} opens whole, has every feature, and is then refused by the releases (${engine})`,
       LONG,
       async (t) => {
         const { contents, jobs, databases } = await storedBy(commit)
