@@ -166,6 +166,12 @@ test('undecided commands make topics, configs and queues with a warning, but giv
   const { topics, lists, why } = withScript(t, `${CREATE} a; if is-prod; then ${both(1)}; else ${both(2)}; fi`)
   assert.deepEqual([topics, lists, why], ['a', [], IN_PART])
   assert.equal(withScript(t, `${CREATE} a --config retention.ms=-1; is-ci && ${alter}`).topics, 'a:retention.ms=-1')
+  const compacts = alter.replace('=5', '=-1,cleanup.policy=compact')
+  assert.equal(withScript(t, `${CREATE} a --config retention.ms=5; is-ci && ${compacts}`).topics, 'a:retention.ms=5')
+  const guarded = (ms, then) =>
+    `kafka-topics --describe --topic a || { ${CREATE} a --config retention.ms=${ms}; ${then}; }`
+  for (const script of [guarded(-1, `is-ci && ${alter}`), guarded(5, alter.replace('=5', '=-1'))])
+    assert.match(withScript(t, script).topics, /retention.ms=-1$/, script)
 })
 
 test('a user is added behind a wait or a check for that user, and behind nothing else', (t) => {
@@ -196,7 +202,13 @@ test('a password that a script may change closes the ports, unless it stays the 
     [ensure('u'), ensure('guest'), 'is-prod && rabbitmqadmin import /in/users.json'].map(doubtsOf),
     [0, 1, 1],
   )
-  assert.equal(doubtsOf('curl -fu u:p mq:15672/api/overview && exit 0; rabbitmqctl delete_user guest'), 1)
+  for (const probe of [
+    'curl -fu u:p mq:15672/api/overview',
+    'curl -f -H "Authorization: Basic dTpw" mq:15672/api/overview',
+    'rabbitmqadmin -u u -p p show overview',
+    'rabbitmqadmin --username=u list vhosts',
+  ])
+    assert.equal(doubtsOf(`${probe} && exit 0; rabbitmqctl delete_user guest`), 1, probe)
   assert.equal(doubtsOf('CTL=$(which rabbitmqctl); $CTL delete_user guest'), 1)
   assert.equal(withScript(t, 'su rabbitmq -c "rabbitmqctl delete_user guest"').queueServices[0].admitsGuest, false)
   assert.match(withScript(t, 'sh /in/gone.sh').warnings.join(), /gone.sh of init, which is missing/)

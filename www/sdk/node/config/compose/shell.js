@@ -37,9 +37,9 @@ const DECLARES = /^(export|local|declare|readonly)$/
 const TEST = /^(test|\[\[?)$/
 /** Steps do work or wait for a broker, and count as successful. Any other program may be a question, as a lookup is. */
 const STEP =
-  /^(timeout \S+ )?(\S*\/)?(echo|printf|sleep|set|unset|cd|cp|ln|tee|mv|rm|mkdir|touch|chmod|chown|sed|apk|apt-get|nc|cub|rpk|dockerize|(command -v|which) rabbitmq\w+|curl(?!.{0,200}( -\w{0,9}u| --user|@)) .{0,200}:15672\/?(api\/(overview|health|alive)\S*)?|docker\/\w+|(wait|kafka-|rabbitmq)[\w.-]*)( |$)/
+  /^(timeout \S+ )?(\S*\/)?(echo|printf|sleep|set|unset|cd|cp|ln|tee|mv|rm|mkdir|touch|chmod|chown|sed|apk|apt-get|nc|cub|rpk|dockerize|(command -v|which) rabbitmq\w+|curl(?!.{0,200}( -\w{0,9}u| --user|@|[Aa]uthorization:)) .{0,200}:15672\/?(api\/(overview|health|alive)\S*)?|docker\/\w+|(wait|kafka-|rabbitmq)[\w.-]*)( |$)/
 const LOOKUP =
-  / (--)?describe | show (?!overview)| authenticate_user | list_\w*permissions|(?= list).{0,99} (-p|--vhost)|^\S*-consumer/
+  / (--)?describe | show (?!overview)| authenticate_user |rabbitmqadmin(?=.{0,200} (-u|--username)).{0,200} (show|list) | list_\w*permissions|(?= list).{0,99} (-p|--vhost)|^\S*-consumer/
 const USER_LOOKUP = /rabbitmqctl.{0,99} (?:authenticate_user|list_users.{0,99} grep(?: -[qwxiEF]+)*) (\S+)/
 const TOOL = /(^|\/)(kafka-[a-z-]+(\.sh)?|rpk|cub|rabbitmq(ctl|admin|-diagnostics))$/
 const SCRIPT_NAME = /(^|\/)\w[\w-]*$|\.(sh|bash|env)$/

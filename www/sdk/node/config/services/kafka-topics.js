@@ -51,12 +51,13 @@ export function withCommands(known, services) {
         form: JSON.stringify([numPartitions, replicationFactor, configEntries]),
       }),
     ),
-    ...[...known, ...created.filter((one) => !one.isUndecided)].flatMap(({ topic, configEntries = [] }) =>
+    ...[...known, ...created].flatMap(({ topic, configEntries = [] }) =>
       configEntries.map((config) => ({ key: `${topic} ${config.name}`, form: config.value })),
     ),
     ...altered.flatMap(({ words, name, configs, isUndecided }) =>
       configs.map((config) => ({
-        words: isUndecided ? words : undefined,
+        // Lifting a limit deletes nothing.
+        words: isUndecided && configs.some(({ value }) => value !== '-1') ? words : undefined,
         key: `${name} ${config.name}`,
         form: config.value,
       })),
