@@ -47,6 +47,37 @@ jobs:
         if: runner.os == 'Linux'
       - run: .ci/run
 
+  # .ci/run tests only the release build. This is the quick build that the README's commands use.
+  quick:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - run: sudo scripts/setup.sh system
+      - run: make test
+      - uses: actions/upload-artifact@v7
+        with:
+          name: tarball
+          path: dist/tabmq.tgz
+
+  windows:
+    needs: quick
+    runs-on: windows-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v7
+        with:
+          name: tarball
+          path: dist
+      - run: node --test tests/package/packed-command.test.mjs
+
   oldest-rust:
     runs-on: ubuntu-latest
     steps:
