@@ -27,12 +27,12 @@ test-more:      ## all other tests: lints, types, the simulator, the release bui
 	@scripts/setup.sh more
 	@scripts/test.sh more
 
-release-check:  ## what CI leaves out: the quick build, Next and Angular, old releases, clients' suites, compare, doc, a trial of the benchmarks
+release-check:  ## what CI leaves out: the quick build, new seeds, Next and Angular, old releases, clients' suites, compare, doc, a trial of the benchmarks
 	@scripts/setup.sh more
-	@scripts/test.sh release-check
+	@CI=1 scripts/test.sh release-check
 
 compare: build  ## real clients with tabmq, and with Apache Kafka, RabbitMQ and ActiveMQ (minutes; needs Java, Go, Python and micromamba)
-	@node --test --test-concurrency=1 --test-reporter=spec $(wildcard tests/clients/*/compare.mjs tests/clients/*/*/compare.mjs)
+	@CI=1 scripts/test.sh compare
 
 sim:            ## simulate one cluster and print what happened: make sim SEED=17; or a run of the Lab: make sim RUN=run.json
 ifdef RUN

@@ -4,7 +4,7 @@
 #   quick   `make test`:      unit-quick build-quick wasm tests
 #   more    `make test-more`: native fmt python go clients bugs clippy build js trunk wasm-firefox runtimes bundlers tests-more
 #   release-check, which CI leaves out:
-#                             unit-quick doc build-quick wasm-quick tests build frameworks owners devtools releases rust suites compare benches
+#                             unit-quick doc seeds build-quick wasm-quick tests build frameworks owners devtools releases rust suites compare benches
 #   parts of other steps:     unit node browser build-lab
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -109,7 +109,9 @@ step_wasm-firefox() { scripts/test-wasm.sh firefox --quiet --profile "$PROFILE" 
 both_tiers() { node scripts/run-tests.mjs quick "$@" && node scripts/run-tests.mjs more "$@"; }
 step_node() { both_tiers tests/package tests/clients tests/releases; }
 step_browser() { both_tiers tests/page tests/docs; }
-by_name() { node --test --test-concurrency=1 --test-reporter=spec "$@"; }
+by_name() {
+  node --test --test-concurrency=1 --test-reporter={spec,./scripts/totals-reporter.mjs} --test-reporter-destination={stdout,stdout} "$@"
+}
 # Builds an app with the package with each bundler. The bundlers are installed once, into ~/.cache/tabmq.
 step_bundlers() { by_name tests/package/bundlers/*.test.mjs; }
 # The apps that take too long for `bundlers`, such as the examples for Next and Angular.
@@ -120,7 +122,7 @@ step_runtimes() {
   for runtime in node@22 node@24 node@26 bun; do npx --yes $runtime $program; done
   npx --yes deno run --allow-all $program
 }
-step_owners() { TEN_OWNERS=1 by_name --test-name-pattern='ten owners' tests/package/tabs/tabs.test.mjs; }
+step_owners() { TEN_OWNERS=1 TABMQ_TIER='by name' by_name tests/package/tabs/tabs.test.mjs; }
 # The devtools and the elements with each bundler, in Next and Angular, and in Firefox and WebKit.
 step_devtools() { by_name tests/package/devtools/*.test.mjs; }
 # The released builds beside this one, in one browser. They are built once, into ~/.cache/tabmq.
@@ -136,7 +138,14 @@ step_suites() {
   APACHE_KAFKA=1 by_name tests/clients/kafka/beside-kafka/{suites,releases}.test.mjs tests/page/pipe-ui.test.mjs
 }
 # Uses the build that is in dist/.
-step_compare() { make --old-file=build compare; }
+step_compare() { by_name tests/clients/*/compare.mjs tests/clients/*/*/compare.mjs; }
+# Seeds that no other step runs. They follow from the commit, so a failure can be repeated.
+step_seeds() {
+  local first
+  first=$((16#$(git rev-parse --short=7 HEAD)))
+  cargo run --quiet --profile sim --bin sim -- --first "$first" --seeds 2000
+  cargo run --quiet --profile sim --bin sim -- --first "$first" --seeds 500 --queues
+}
 step_doc() { make doc; }
 # Only shows that each benchmark runs.
 step_benches() { node benches/run.mjs --smoke; }
@@ -166,7 +175,7 @@ run() {
     start "$step-limit" end_when_late "$step"
     disown
     # A process of its own, because bash ignores `set -e` in a function whose status is tested.
-    start "$step" scripts/test.sh --step "$step"
+    start "$step" scripts/test.sh --step "$step" "$work/$step.out"
     if wait $! 2>/dev/null; then result=passed; else result=FAILED status=1; fi
     end_groups "$work/$step"{,-limit}.group
     rm -f "$work/$step"{,-limit}.group
@@ -205,7 +214,7 @@ tier_more() {
 # The quick build comes first, so that the release build is the one that stays in dist/.
 tier_release-check() {
   local on_release=(frameworks owners devtools releases rust suites compare benches)
-  beside unit-quick doc
+  beside unit-quick doc seeds
   if run build-quick; then run wasm-quick tests || true; else not_run wasm-quick tests; fi
   if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi
 }
@@ -215,7 +224,7 @@ has_avoidable_skips() {
   if [ "$(uname -s)" = Linux ]; then [ -s "$TABMQ_SKIPS" ]; else grep -qv 'on Linux only)$' "$TABMQ_SKIPS"; fi
 }
 
-if [ "${1-}" = --step ]; then "step_$2"; exit; fi
+if [ "${1-}" = --step ]; then "step_$2" | tee "$3"; exit; fi
 if [ $# = 0 ]; then set -- quick more; fi
 for name in "$@"; do
   declare -F "step_$name" >/dev/null || declare -F "tier_$name" >/dev/null || die "there is no step $name; the head of $0 lists them"
@@ -237,6 +246,9 @@ done
 echo
 cat "$work/results"
 sed 's/^/skipped: /' "$TABMQ_SKIPS"
+# The totals of Cargo, of wasm-bindgen-test and of the JavaScript tests.
+sed -nE 's/^(tests:|test result: [^ ]+) ([0-9]+) passed; ([0-9]+) failed.*/\2 \3/p' "$work"/*.out |
+  awk '{ passed += $1; failed += $2 } END { if (NR) print passed " tests passed, " failed " failed" }'
 ! grep -q FAILED "$work/results" || die "failed after $SECONDS s"
-[ -z "${CI-}" ] || ! has_avoidable_skips || die "tests were skipped, which CI does not allow"
+[ -z "${CI-}" ] || ! has_avoidable_skips || die "failed, because tests were skipped"
 echo "passed in $SECONDS s"

@@ -1,6 +1,6 @@
 // The runner of these tests, on small test files in a temporary folder.
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
@@ -166,4 +166,19 @@ test('a wrong tier or setting, an empty tier, and a file that would run twice ge
   await refused(/^tabmq: twice.test.mjs would run tests in both tiers/, 'quick')
   await writeFile(path('quick.txt'), 'renamed.test.mjs')
   await refused(/^tabmq: there is no file or folder renamed.test.mjs/, 'quick')
+})
+
+test('a step that names its files notes each skip, and fails if it has no test', async (t) => {
+  const { path, read } = await prepare(t, {
+    empty: PLAIN,
+    mixed: `${PLAIN}test('passes', () => {})\ntest('needs', (t) => t.skip('no Java'))`,
+  })
+  const run = (name) => {
+    const words = ['--test', `--test-reporter=${fromRoot('scripts/totals-reporter.mjs')}`, path(`${name}.test.mjs`)]
+    const { status, stdout } = spawnSync(process.execPath, words, { env: { TABMQ_SKIPS: path('skips') } })
+    return [status, String(stdout)]
+  }
+  assert.deepEqual(run('empty'), [1, 'tests: 0 passed; 0 failed\n'])
+  assert.deepEqual(run('mixed'), [0, 'tests: 1 passed; 0 failed\n'])
+  assert.equal(await read('skips'), 'needs (no Java)\n')
 })
