@@ -168,6 +168,8 @@ test('undecided commands make topics, configs and queues with a warning, but giv
   assert.equal(withScript(t, `${CREATE} a --config retention.ms=-1; is-ci && ${alter}`).topics, 'a:retention.ms=-1')
   const compacts = alter.replace('=5', '=-1,cleanup.policy=compact')
   assert.equal(withScript(t, `${CREATE} a --config retention.ms=5; is-ci && ${compacts}`).topics, 'a:retention.ms=5')
+  const invalid = `${CREATE} a --config delete.retention.ms=5; is-ci && ${alter.replace(/\S+$/, 'delete.retention.ms=-1')}`
+  assert.equal(withScript(t, invalid).topics, 'a:delete.retention.ms=5')
   const guarded = (ms, then) =>
     `kafka-topics --describe --topic a || { ${CREATE} a --config retention.ms=${ms}; ${then}; }`
   for (const script of [guarded(-1, `is-ci && ${alter}`), guarded(5, alter.replace('=5', '=-1'))])
@@ -195,6 +197,45 @@ test('a user is added behind a wait or a check for that user, and behind nothing
   }
 })
 
+test('a user behind the assumed success of anything but the broker gets a warning', (t) => {
+  const warningsOf = (script) => withScript(t, `${script}\n${CREATE} a; rabbitmqctl add_user u p`).warnings.join()
+  for (const script of [
+    'set -e; is-dev',
+    'set -eo pipefail; is-dev | tee log',
+    'until is-dev; do sleep 1; done',
+    'nc -z vault 8200 || exit 1',
+    'until nc -z mq 5672; do is-dev || exit 1; sleep 1; done',
+    'for i in $(seq 9); do [ $DEV = 1 ] || exit 1; wget mq:15672 && break; sleep 1; done',
+  ])
+    assert.match(warningsOf(script), /^applied these commands of init, although [^:]*: rabbitmqctl add_user$/, script)
+  for (const script of [
+    'is-dev; set -e; d=$(dirname $0); echo $(hostname); entrypoint rabbitmq-server &',
+    'set -e; until rabbitmqctl status | grep -q up; do n=$((n+1)); [ $n -gt 9 ] && exit 1; sleep 1; done',
+    'until [ "$(curl -u a:b -w %{http_code} mq:15672/api/vhosts)" = 200 ]; do echo $(date); sleep 1; done',
+    'for i in $(seq 9); do [ $i = 9 ] && exit 1; curl mq:15672 && break; sleep 1; done',
+    'w() { nc -z mq 5672 && return; sleep 1; w; }; w',
+    'n=0; while [ $n -lt 9 ]; do rabbitmqctl status && break; n=$((n+1)); sleep 1; done',
+    'set -e; wait-for-it mq:5672; rabbitmqctl list_users | grep -q u && exit 0',
+  ])
+    assert.equal(warningsOf(script), '', script)
+})
+
+test('a SCRAM password that a script may take away is not accepted', (t) => {
+  const k = kafka({ KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092' })
+  const set = (password) => `kafka-configs --alter --user u --add-config SCRAM-SHA-256=[password=${password}]`
+  const remove = 'kafka-configs --alter --user u --delete-config SCRAM-SHA-256'
+  for (const [script, password] of [
+    [`${set('a')} && exit 0; ${set('b')}`],
+    [`${set('a')}; ${remove}`],
+    [`${set('a')}; is-prod && rpk security user delete u`],
+    [`${remove}; ${set('a')}; ${set('b')}`, 'b'],
+    ['rpk security user create u -p a || rpk security user update u --new-password a', 'a'],
+  ]) {
+    const { users, warnings } = withServices(t, { k, init: { image: 'tools', command: ['sh', '-c', script] } })
+    assert.deepEqual([users?.u, /password of the user u/.test(warnings.join())], [password, !password], script)
+  }
+})
+
 test('a password that a script may change closes the ports, unless it stays the same', (t) => {
   const doubtsOf = (script) => withScript(t, script).queueServices[0].doubts.length
   const ensure = (user) => `rabbitmqctl add_user ${user} p || rabbitmqctl change_password ${user} p`
@@ -207,8 +248,14 @@ test('a password that a script may change closes the ports, unless it stays the 
     'curl -f -H "Authorization: Basic dTpw" mq:15672/api/overview',
     'rabbitmqadmin -u u -p p show overview',
     'rabbitmqadmin --username=u list vhosts',
+    'mkdir /once',
+    'is-dev && echo; [ $? = 0 ]',
+    'ok=0; rabbitmqctl status && ok=1; [ $ok = 1 ]',
+    'sh -ec "is-dev; true"',
+    'bash -c "</dev/tcp/mq/5672"',
   ])
     assert.equal(doubtsOf(`${probe} && exit 0; rabbitmqctl delete_user guest`), 1, probe)
+  assert.equal(doubtsOf('echo skipped && exit 0; rabbitmqctl delete_user guest'), 0)
   assert.equal(doubtsOf('CTL=$(which rabbitmqctl); $CTL delete_user guest'), 1)
   assert.equal(withScript(t, 'su rabbitmq -c "rabbitmqctl delete_user guest"').queueServices[0].admitsGuest, false)
   assert.match(withScript(t, 'sh /in/gone.sh').warnings.join(), /gone.sh of init, which is missing/)

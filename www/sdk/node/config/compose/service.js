@@ -32,6 +32,7 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string[][]} startCommands those without the hooks
  * @property {string[][]} inCases the commands that may or may not run
  * @property {string[][]} likely `commands`, and between them those of `inCases` that only an undecided condition guards
+ * @property {string[][]} assumed those of `commands` that only run if an unknown program succeeds
  * @property {string[]} hereDocuments
  * @property {string[]} unread the scripts that it runs, and that the files don't have
  * @property {string[]} edited the settings of a broker that its commands change, which tabmq doesn't follow
@@ -164,6 +165,7 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
       ...ofBuild.commands.filter((words) => words.includes('rabbitmqctl')),
     ],
     likely: [...main.likely, ...ofHooks.likely],
+    assumed: [main, ofHooks].flatMap(({ assumed = [] }) => assumed),
     hereDocuments: main.hereDocuments,
     unread: [...main.unread, ...ofHooks.unread],
     edited: [...new Set(edits.map(([target]) => target))],

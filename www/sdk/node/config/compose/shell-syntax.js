@@ -54,6 +54,7 @@ export function parse(script) {
     if (token === '\\\n' || token[0] === '#' || (token === '\n' && (isInArray || words.length === 0))) continue
     const pending = redirection
     redirection = undefined
+    if (pending && words.length === 0 && token.includes('/dev/tcp/')) words.push(':')
     if (token[0] === '(' && words.at(-1)?.endsWith('=')) {
       isInArray = token === '('
       words.push('(')

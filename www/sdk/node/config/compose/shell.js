@@ -12,7 +12,7 @@ export { UNKNOWN }
 /**
  * The fields are those of a service. edits: the variables and files that it changes, each with what may get into it
  * @typedef {{ commands: string[][], inCases: string[][], hereDocuments: string[], edits: string[][], unread: string[],
- *   likely: string[][], isCut?: boolean }} Script
+ *   likely: string[][], assumed?: string[][], isCut?: boolean }} Script
  */
 
 /** The work for one service, in characters. The rest of a longer script is not read. */
@@ -35,11 +35,14 @@ const FAIL = 'exit 1'
 const JUMPS = ['exit', 'return', 'break', 'continue', FAIL]
 const DECLARES = /^(export|local|declare|readonly)$/
 const TEST = /^(test|\[\[?)$/
-/** Steps do work or wait for a broker, and count as successful. Any other program may be a question, as a lookup is. */
+/** Steps do work or wait, and are assumed to succeed. Any other program may be a question, as a lookup is. */
 const STEP =
-  /^(timeout \S+ )?(\S*\/)?(echo|printf|sleep|set|unset|cd|cp|ln|tee|mv|rm|mkdir|touch|chmod|chown|sed|apk|apt-get|nc|cub|rpk|dockerize|(command -v|which) rabbitmq\w+|curl(?!.{0,200}( -\w{0,9}u| --user|@|[Aa]uthorization:)) .{0,200}:15672\/?(api\/(overview|health|alive)\S*)?|docker\/\w+|(wait|kafka-|rabbitmq)[\w.-]*)( |$)/
+  /^(timeout \S+ )?(\S*\/)?(cd|cp|ln|tee|mv|rm|mkdir|touch|chmod|chown|sed|apk|apt-get|cub|rpk|wait|(?<waits>nc|dockerize|wait[\w.-]+)|(command -v|which) rabbitmq\w+|curl .{0,200}:15672\/?(api\/(overview|health|alive)\S*)?|docker\/\w+|(kafka-|rabbitmq)[\w.-]*)( |$)/
 const LOOKUP =
-  / (--)?describe | show (?!overview)| authenticate_user |rabbitmqadmin(?=.{0,200} (-u|--username)).{0,200} (show|list) | list_\w*permissions|(?= list).{0,99} (-p|--vhost)|^\S*-consumer/
+  / (--)?describe | show (?!overview)| authenticate_user | list_\w*permissions|(?= list).{0,99} (-p|--vhost)|^\S*-consumer|(curl(?=.{0,200}:15672)|rabbitmqadmin(?=.{0,200} (show|list) )).{0,200}( -\w{0,9}u| --user|@|uthorization:)/
+/** These two decide no status, and only avoid warnings. */
+const BROKER_PORT = /[: ]\d?(567[12]|909[2-9]|9644|2181)\b/
+const ROUTINE = /^(date|expr|seq|dirname|pwd|trap|shift|read)( |$)|^cat$/
 const USER_LOOKUP = /rabbitmqctl.{0,99} (?:authenticate_user|list_users.{0,99} grep(?: -[qwxiEF]+)*) (\S+)/
 const TOOL = /(^|\/)(kafka-[a-z-]+(\.sh)?|rpk|cub|rabbitmq(ctl|admin|-diagnostics))$/
 const SCRIPT_NAME = /(^|\/)\w[\w-]*$|\.(sh|bash|env)$/
@@ -55,12 +58,38 @@ const addedUser = (words) => /\badd_user (?!guest )(\S+)/.exec(words.join(' '))?
 export const emptyScript = () => ({ commands: [], inCases: [], likely: [], hereDocuments: [], edits: [], unread: [] })
 
 /**
+ * A second reading assumes no status and lists all that may run, so an assumption hides no command.
  * @param {{ words: string[], env: Map<string, string>, folder?: string }[]} starts the container's command, or its hooks
- * @param {import('./mounts.js').ContainerFiles} files
- * @param {Set<string>} [missing] the RabbitMQ users that the scripts have yet to add @returns {Script}
+ * @param {import('./mounts.js').ContainerFiles} files @returns {Script}
  */
-export function commandsOf(starts, files, missing) {
+export function commandsOf(starts, files) {
+  let usual = readScripts(starts, files, true)
+  const added = usual.inCases.map(addedUser).filter(Boolean)
+  if (added.length > 0) usual = readScripts(starts, files, true, new Set(added))
+  const possible = usual.isCut ? usual : readScripts(starts, files, false)
+  const [applied, undecided] = [usual.commands, usual.inCases].map((some) => new Set(some.map(String)))
+  const skipped = [...possible.commands, ...possible.inCases].filter((words) => !undecided.has(String(words)))
+  return {
+    ...usual,
+    // A retry changes nothing more.
+    inCases: [...usual.inCases, ...skipped].filter((words) => !applied.has(String(words))),
+    assumed: usual.commands.filter((words) => [usual, possible].some(({ guessed }) => guessed.has(String(words)))),
+    edits: [...new Map([...usual.edits, ...possible.edits].map((edit) => [String(edit), edit])).values()],
+    unread: [...new Set([...usual.unread, ...possible.unread])],
+    isCut: usual.isCut || possible.isCut,
+  }
+}
+
+/**
+ * @param {Parameters<typeof commandsOf>[0]} starts @param {import('./mounts.js').ContainerFiles} files
+ * @param {boolean} assumes that steps and waits succeed, and that `set -e` ends a script only at a check
+ * @param {Set<string>} [missing] the RabbitMQ users that the scripts have yet to add
+ */
+function readScripts(starts, files, assumes, missing) {
   const found = emptyScript()
+  /** What each status has depended on: `?` for the broker, a variable, or ''. @type {string[]} */ const questions = []
+  /** Whether the script only gets here if something other than the broker succeeds. */ let isGuess = false
+  /** @type {Set<string>} */ const guessed = new Set()
   /** @type {Map<string, string[] | undefined>} */ let variables = new Map()
   /** @type {Map<string, Command[]>} */ const functions = new Map()
   /** The jump that is under way. */ let jump = ''
@@ -68,9 +97,9 @@ export function commandsOf(starts, files, missing) {
     new Map()
   /** @type {[string, string[]][]} */ const assigned = []
   /** Whether the last command has succeeded. @type {Answer} */ let holds = true
-  /** isUnlikely: in a `case`, after an error, or in a script that is only named. isAsked: in a condition */
-  let mode = { isUnsure: false, isUnlikely: false, isAsked: false }
-  let [budget, depth, steps] = [BUDGET, 0, 0]
+  /** isUnlikely: in a `case`, after a syntax error, or in a script that is only named. isAsked: in a condition */
+  let mode = { isUnsure: false, isUnlikely: false, isAsked: false, call: '' }
+  let [budget, depth] = [BUDGET, 0]
   const isSure = () => !mode.isUnsure && !mode.isUnlikely && maybe.size === 0
   /** The words that may name a script, and the texts of the scripts that were read. @type {Set<string>[]} */
   const [named, followed] = [new Set(), new Set()]
@@ -85,6 +114,7 @@ export function commandsOf(starts, files, missing) {
   /** Ends commands that may not have run, so their values and their jump are in doubt. @param {number} from in `assigned` */
   function forget(from) {
     budget -= assigned.length - from
+    variables.set('?', [UNKNOWN])
     for (const [name, values] of assigned.slice(from))
       if (variables.get(name) === values) variables.set(name, [UNKNOWN])
     if (jump && !maybe.has(jump)) maybe.set(jump, assigned.length)
@@ -110,7 +140,7 @@ export function commandsOf(starts, files, missing) {
   /** @param {string} script */
   function substituted(script) {
     if (script.startsWith('(')) return UNKNOWN
-    return apart(() => walk(parse(script.replace(/^\s*</, 'cat <')))).trimEnd()
+    return contained(true, () => apart(() => walk(parse(script.replace(/^\s*</, 'cat <'))))).trimEnd()
   }
 
   /** @param {string} text between the braces @returns {string[]} */
@@ -228,20 +258,21 @@ export function commandsOf(starts, files, missing) {
     })
 
   /** Lists commands only for a warning. @param {() => unknown} read */
-  function aside(read) {
-    const outer = { jump, holds }
-    jump = ''
-    within({ isUnlikely: true }, () => apart(read))
-    ;({ jump, holds } = outer)
+  const aside = (read) => within({ isUnlikely: true }, () => apart(read))
+
+  /** @template T @param {boolean} isContained its guesses don't concern later commands @param {() => T} read */
+  function contained(isContained, read) {
+    const [outer, result] = [isGuess, read()]
+    if (isContained) isGuess = outer
+    return result
   }
 
-  /** @param {Answer} runs @param {boolean} isByStep the answer holds unless a step fails @param {() => unknown} read */
-  function when(runs, isByStep, read) {
-    if (budget <= 0) return undefined
-    if (runs === false || jump) return isByStep && aside(read)
+  /** @param {Answer} runs @param {() => unknown} read */
+  function when(runs, read) {
+    if (budget <= 0 || runs === false || jump) return
     const from = assigned.length
     within(runs ? {} : { isUnsure: true }, read)
-    return runs || forget(from)
+    if (!runs) forget(from)
   }
 
   /** Returns what the commands print, if they are one pipeline. @param {Command[]} commands */
@@ -251,9 +282,9 @@ export function commandsOf(starts, files, missing) {
     holds = true
     const statements = partsOf(commands, /^[\n;&] /)
     for (const [at, statement] of statements.entries()) {
-      if (mode.isUnlikely) forget(assigned.length)
+      if (mode.isUnlikely || (!assumes && jump === FAIL)) forget(assigned.length)
       const ended = statements[at + 1]?.[0].after === '&' ? JUMPS : []
-      when(true, jump === FAIL, () => (output = leftBy(ended, () => chain(statement))))
+      when(true, () => (output = contained(ended === JUMPS, () => leftBy(ended, () => chain(statement)))))
     }
     depth--
     return commands.slice(1).every(({ after }) => after === '|') ? output : UNKNOWN
@@ -261,21 +292,22 @@ export function commandsOf(starts, files, missing) {
 
   /** @param {Command[]} commands pipelines that `&&` and `||` join @returns {string} */
   function chain(commands) {
-    const [parts, before] = [partsOf(commands, /^(&&|\|\|)/), steps]
+    const parts = partsOf(commands, /^(&&|\|\|)/)
     /** @param {Command[]} part */
     function run(part) {
-      const isNegated = part[0].words[0] === '!'
+      const [isNegated, asked] = [part[0].words[0] === '!', questions.length]
       const isAsked = mode.isAsked || isNegated || part !== parts.at(-1)
       const output = within({ isAsked }, () => piped(part.slice(Number(isNegated))))
       if (DECLARES.test(part[0].words[0]) || part[0].words[1] === '()') holds = true
-      if (missing && holds === undefined && seeksMissingUser(part)) [holds, steps] = [false, steps + 1]
+      if (missing && holds === undefined && seeksMissingUser(part)) holds = false
       if (isNegated) holds = not(holds)
       variables.set('?', [holds ? '0' : UNKNOWN])
       const [[last], [flag = '+'] = []] = [part[part.length - 1].words, variables.get('-e')]
       const isCheck =
         TEST.test(last) || /grep$/.test(last) || functions.get(last)?.some((one) => /^return,[^0]/.test(`${one.words}`))
-      const mayFail = holds === false ? !/^(fi|done|\})$/.test(last) : isCheck
-      if (flag !== '+' && mayFail && !isAsked) when(not(holds), false, () => (jump = FAIL))
+      if (flag === '+' || isAsked || holds || /^(fi|done|\})$/.test(last)) return output
+      if (holds === false || isCheck || !assumes) when(not(holds), () => (jump = FAIL))
+      else isGuess ||= questions.length > asked
       return output
     }
     const output = run(parts[0])
@@ -284,7 +316,7 @@ export function commandsOf(starts, files, missing) {
       const runs = isOr ? not(holds) : holds
       // These see each other's variables.
       while (!isOr && !runs && parts[at]?.[0].after === '&&') group.push(parts[at++])
-      when(runs, steps > before, () => group.every((part) => (run(part), holds !== false && !jump)))
+      when(runs, () => group.every((part) => (run(part), holds !== false && !jump)))
       if (runs === undefined && holds !== isOr) holds = undefined
     }
     return output
@@ -298,20 +330,20 @@ export function commandsOf(starts, files, missing) {
 
   /** An `if`, or one pass of a `while` or an `until`. @param {string} keyword @param {Command[]} body */
   function branch(keyword, body) {
-    const [[condition = [], then = [], ...others], before] = [partsOf(body, /^\W+ (then|do|elif|else)$/), steps]
+    const [condition = [], then = [], ...others] = partsOf(body, /^\W+ (then|do|elif|else)$/)
     within({ isAsked: true }, () => walk(condition))
-    const [runs, isByStep, [next, ...rest]] = [keyword === 'until' ? not(holds) : holds, steps > before, others.flat()]
-    when(runs, isByStep, () => walk(then.slice(1)))
-    when(not(runs), isByStep, () =>
-      walk(next?.words[0] === 'elif' ? [{ words: ['if'] }, ...rest, { words: ['fi'] }] : rest),
-    )
+    const [runs, [next, ...rest]] = [keyword === 'until' ? not(holds) : holds, others.flat()]
+    when(runs, () => walk(then.slice(1)))
+    when(not(runs), () => walk(next?.words[0] === 'elif' ? [{ words: ['if'] }, ...rest, { words: ['fi'] }] : rest))
     if (runs === undefined) holds = undefined
   }
 
   /** @param {Command[]} commands of a pipeline @returns {string} */
   function piped(commands) {
     let output = UNKNOWN
+    const asked = questions.length
     for (let at = 0, end; at < commands.length && budget > 0; at = end + 1) {
+      const mayHaveFailed = at > 0 && !holds && variables.has('-o pipefail')
       end = endOf(commands, at)
       const [{ words }, body, input] = [commands[at], commands.slice(at + 1, end), inputOf(commands[end], output)]
       budget -= COMMAND_COST + words.join().length
@@ -330,6 +362,10 @@ export function commandsOf(starts, files, missing) {
       const copies = /^(cp|mv|tee)$/.test(words[0]) || (words[0] === 'sed' && words.includes('-i'))
       const target = copies ? words.at(-1) : commands[end]?.output?.word
       if (target && !target.startsWith('/dev/')) noteEdit(target, commands, input)
+      const isProbe = !assumes && /\/(?!dev\/|null|std)/.test(`${target} ${commands[end]?.input?.word}`)
+      if (holds && (mayHaveFailed || isProbe)) holds = undefined
+      // A filter of the broker's answer is no further question.
+      if (at > 0 && questions[asked] === '?') questions.length = asked + 1
     }
     return output
   }
@@ -346,7 +382,7 @@ export function commandsOf(starts, files, missing) {
   /** @param {string[]} words of its first command @param {Command[]} body @param {string} input */
   function loop([keyword, ...head], body, input) {
     const isRead = keyword === 'while' && body[0]?.words.includes('read')
-    const mayHaveFailed = maybe.has(FAIL)
+    const [mayHaveFailed, asked, first] = [maybe.has(FAIL), questions.length, assigned.length]
     if (keyword === 'for' || isRead) {
       const isCounted = /^\(\(| in (\$\(|`)seq | in \{\d/.test(head.join(' '))
       const list = head[1] === 'in' ? head.slice(2) : [isCounted ? UNKNOWN : '"$@"']
@@ -357,7 +393,7 @@ export function commandsOf(starts, files, missing) {
         if (isRead || list[0] === UNKNOWN) simple(isRead ? body[0].words : head, item)
         else assign(head[0], [item])
         // An unknown list may be empty.
-        when(isCounted || item !== UNKNOWN || undefined, false, () => leftBy(['continue'], () => walk(commands)))
+        when(isCounted || item !== UNKNOWN || undefined, () => leftBy(['continue'], () => walk(commands)))
       }
       if (!isCounted || !body.some(({ words }) => /^(break|return)$/.test(words[0]))) return
     } else
@@ -367,10 +403,13 @@ export function commandsOf(starts, files, missing) {
         from = assigned.length
         leftBy(['continue'], () => branch(keyword, body))
       }
-    // A wait is a step, so it doesn't time out.
-    if (!body.some(({ words }) => words[0] === 'sleep') || jump) return
+    // A wait is assumed to end in time. That is a guess if it asks more than the broker, the clock and its own variables.
+    const own = new Set(['?', '(', 'SECONDS', ...assigned.slice(first).map(([name]) => name)])
+    const asksMore = questions.slice(asked).some((name) => !own.has(name))
+    isGuess ||= asksMore && !assumes
+    if (!assumes || !body.some(({ words }) => words[0] === 'sleep') || (jump && asksMore)) return
     if (!mayHaveFailed) maybe.delete(FAIL)
-    holds = true
+    if (!jump) holds = true
   }
 
   /** A command with the assignments before it. @param {string[]} words @param {string} input */
@@ -388,8 +427,6 @@ export function commandsOf(starts, files, missing) {
       if (/^"?\$\(/.test(words[1])) noteEdit('./environment', [{ words: words[1].split(/[\s()]/) }], UNKNOWN)
       words = words.slice(words[1]?.startsWith('-') ? 2 : 1)
     }
-    // `$?` may be that of a step.
-    if (words.join().includes('$?')) steps++
     // As with `${NAME:-}`, a script that asks whether a variable is set expects it from the file.
     if (TEST.test(words[0]) && /^-[nz]$/.test(words[1]))
       words = words.map((word) => word.replace(/^"?\$\{?(\w+)\}?"?$/, '"$${$1:-}"'))
@@ -398,6 +435,7 @@ export function commandsOf(starts, files, missing) {
       const [, name, index, adds, value] = ASSIGNMENT.exec(word) ?? []
       if (!name) {
         const output = visit(expandAll(words.slice(at)), input)
+        if (TEST.test(word) && holds === undefined) questions.push(/\$\{?(\w+|[?(])/.exec(words.join())?.[1] ?? '')
         // As in `IFS=: read`, they hold for this command only.
         for (const [one, values] of outer.reverse()) variables.set(one, values)
         return output
@@ -444,7 +482,7 @@ export function commandsOf(starts, files, missing) {
     if (/(^|\/)xargs$/.test(words[0])) {
       for (const command of xargsCommands(words.slice(1), input))
         if ((budget -= COMMAND_COST + command.join().length) <= 0) break
-        else if (!/xargs$/.test(command[0])) when(input !== UNKNOWN || undefined, false, () => visit(command, UNKNOWN))
+        else if (!/xargs$/.test(command[0])) when(input !== UNKNOWN || undefined, () => visit(command, UNKNOWN))
       return UNKNOWN
     }
     if (JUMPS.includes(words[0]) || (words[0] === 'exec' && /^[^\d{]/.test(words[1] ?? ''))) return leave(words, input)
@@ -452,6 +490,7 @@ export function commandsOf(starts, files, missing) {
     const flag = words.findIndex((word, at) => /^-[eilux]*c[eilux]*$/.test(word) && (shell < 0 ? at === 0 : at > shell))
     if (words.some((word) => /(^|\/)env$/.test(word)))
       for (const word of words) if (ASSIGNMENT.test(word)) found.edits.push([word.split('=')[0], word])
+    if (words.includes('pipefail')) variables.set('-o pipefail', [])
     if (words[0] === 'eval') return walk(parse(words.slice(1).join(' ')))
     if (flag >= 0) {
       const [script = '', ...args] = words.slice(flag + 1).filter((word, at) => at > 0 || word[0] !== '-')
@@ -460,6 +499,7 @@ export function commandsOf(starts, files, missing) {
       return spawn(parse(script), args.slice(1), ` ${words.slice(0, flag + 1).join(' ')}`)
     }
     found[isSure() ? 'commands' : 'inCases'].push(words)
+    if (isGuess) guessed.add(String(words))
     if (!mode.isUnlikely) found.likely.push(words)
     if (!mode.isUnlikely) missing?.delete(addedUser(words))
     builtin(words, input)
@@ -478,19 +518,18 @@ export function commandsOf(starts, files, missing) {
     }
     followed.add(text)
     if (isScript && !isSourced) {
-      const output = spawn(
-        body,
-        words.slice(at + 1),
-        at === 0 ? String(/^#!.*/.exec(text)) : words.slice(0, at).join(' '),
-      )
-      holds ??= statusOf([path])
+      const [args, flags] = [words.slice(at + 1), at === 0 ? String(/^#!.*/.exec(text)) : words.slice(0, at).join(' ')]
+      const output = contained(STEP.test(path) && BROKER_PORT.test(words.join(' ')), () => spawn(body, args, flags))
+      if (assumes) holds ??= statusOf([path, ...args])
       return output
     }
     const locals = body.flatMap((one) => (one.words[0] === 'local' ? one.words : [])).map((word) => word.split('=')[0])
     const outer = new Map(['@', ...locals].map((name) => [name, variables.get(name)]))
     budget -= body.length + locals.length
     variables.set('@', words.slice(at + 1))
-    leftBy(['return'], () => walk(body))
+    // A function that repeats its own call is a retry.
+    if (!assumes && mode.call === String(words)) holds = undefined
+    else within({ call: String(words) }, () => leftBy(['return'], () => walk(body)))
     for (const [name, values] of outer) variables.set(name, values)
     return UNKNOWN
   }
@@ -499,10 +538,13 @@ export function commandsOf(starts, files, missing) {
   function statusOf(words) {
     // Another file may be a marker that an earlier run in Docker has left.
     if (TEST.test(words[0])) return tested(words, (path) => /\.(json|sh)$/.test(path) && files.has(pathOf(path)))
-    if (/^(true|false|:)$/.test(words[0])) return words[0] !== 'false'
-    if (!STEP.test(words.join(' ')) || LOOKUP.test(`${words.join(' ')} `)) return undefined
-    steps++
-    return true
+    if (/^(\/.*\/)?(true|false|:|echo|printf|sleep|set|unset)$/.test(words[0])) return !words[0].endsWith('false')
+    const text = words.join(' ')
+    const step = LOOKUP.test(`${text} `) ? null : STEP.exec(text)
+    if (BROKER_PORT.test(text) || words.some((word) => TOOL.test(word))) questions.push('?')
+    else if (step?.groups?.waits) isGuess = true
+    else if (!step && !ROUTINE.test(text)) questions.push('')
+    return assumes && step ? true : undefined
   }
 
   /** @param {string[]} words of a jump, or of `exec` @param {string} input */
@@ -548,11 +590,7 @@ export function commandsOf(starts, files, missing) {
     for (const text of files.find(word).map((path) => contentsOf(path, '')))
       if (!followed.has(text)) aside(() => spawn(parse(text), [UNKNOWN], ''))
   }
-  const added = found.inCases.map(addedUser).filter(Boolean)
-  if (!missing && added.length > 0) return commandsOf(starts, files, new Set(added))
-  // A retry changes nothing more.
-  const applied = new Set(found.commands.map(String))
-  return { ...found, inCases: found.inCases.filter((words) => !applied.has(String(words))), isCut: budget <= 0 }
+  return { ...found, guessed, isCut: budget <= 0 }
 }
 
 /** The values of a flag, as `--flag VALUE` or `--flag=VALUE`. @param {string[]} words @param {string[]} names */

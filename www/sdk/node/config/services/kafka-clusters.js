@@ -4,7 +4,7 @@ import { isLoopback } from '../../ports/hosts.js'
 import { flagValues } from '../compose/shell.js'
 import { listeningOf } from './kafka-ports.js'
 import { demandsOf } from './kafka-security.js'
-import { usersOfCommands } from './kafka-users.js'
+import { revokedBy, usersOfCommands } from './kafka-users.js'
 
 /** @typedef {import('./kafka.js').Broker} Broker */
 /** @typedef {Broker & { listening: ReturnType<typeof listeningOf> }} Secured */
@@ -16,9 +16,21 @@ import { usersOfCommands } from './kafka-users.js'
  * @returns {{ kept: Secured[], others: Secured[] }}
  */
 export function oneCluster(brokers, senders, given, warn) {
+  const unapplied = senders.flatMap((sender) =>
+    [...sender.commands, ...sender.inCases].flatMap((words, at) =>
+      at < sender.commands.length && usersOfCommands([words]).length > 0
+        ? []
+        : revokedBy(words).map((revokes) => ({ sender, at, revokes })),
+    ),
+  )
   const added = senders.flatMap((sender) =>
-    sender.commands.flatMap((words) =>
+    sender.commands.flatMap((words, at) =>
       usersOfCommands([words]).map((user) => {
+        if (!given.hasUsers && unapplied.some((one) => (one.sender !== sender || one.at > at) && one.revokes(user))) {
+          warn(`ignored a password of the user ${user[0]}, because a command may change or delete it. Use --user`)
+          // The name stays, so that no password from JAAS takes this one's place.
+          user[1] = ''
+        }
         const hosts = words.join(' ').match(/(?<![\w.-])[\w.-]+(?=:\d)/g) ?? []
         const targets = (/** @type {string[]} */ names) =>
           brokers.filter((one) => peersOf(one).some((peer) => names.includes(peer.split(':')[0])))

@@ -18,6 +18,9 @@ const CONFIGS_MAX = 10_000
 /** A count that is not given, or not known, is the brokers' default. @param {string} [text] */
 const countOf = (text = '') => (/^\s*[1-9]\d{0,8}\s*$/.test(text) ? Number(text) : -1)
 
+/** Such a change deletes nothing. @param {{ name: string, value: string }} config */
+const liftsRetention = ({ name, value }) => /^retention\.(ms|bytes)$/.test(name) && value === '-1'
+
 /** @param {Map<string, string>} env of a broker @returns {TopicSpec[]} */
 export function topicsOfVariables(env) {
   const list = env.get('KAFKA_CREATE_TOPICS') ?? env.get('KAFKA_CFG_CREATE_TOPICS') ?? env.get('CREATE_TOPICS') ?? ''
@@ -56,8 +59,7 @@ export function withCommands(known, services) {
     ),
     ...altered.flatMap(({ words, name, configs, isUndecided }) =>
       configs.map((config) => ({
-        // Lifting a limit deletes nothing.
-        words: isUndecided && configs.some(({ value }) => value !== '-1') ? words : undefined,
+        words: isUndecided && !configs.every(liftsRetention) ? words : undefined,
         key: `${name} ${config.name}`,
         form: config.value,
       })),

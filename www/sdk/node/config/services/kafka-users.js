@@ -1,5 +1,6 @@
 // The users with whom a Kafka service lets clients log in.
 import { UNKNOWN, flagValues } from '../compose/shell.js'
+import { changeOf } from './setup-commands.js'
 
 /** Without a mechanism, the password is for all. @typedef {[name: string, password: string, mechanism?: string]} User */
 /** @typedef {import('./kafka.js').Broker} Broker with the `config` of one listener */
@@ -103,6 +104,20 @@ export function usersOfCommands(commands) {
       ]
     }),
   )
+}
+
+/** A test for the logins that a command may take away, if any. @param {string[]} words @returns {((user: User) => boolean)[]} */
+export function revokedBy(words) {
+  const [, verb] = /^rpk user (delete|update)$/.exec(changeOf(words) ?? '') ?? []
+  const configs = flagValues(words, '--add-config', '--delete-config').join()
+  if (!verb && !(changeOf(words) && configs.includes('SCRAM'))) return []
+  const [entity = UNKNOWN] = verb ? flagValues(words, verb) : flagValues(words, '--entity-name', '--user')
+  const isAnyone = (entity.includes(UNKNOWN) || entity.startsWith('-')) && !configs.includes('=')
+  const kept = [...flagValues(words, '--new-password'), ...usersOfCommands([words]).map(([, password]) => password)]
+  return [
+    ([name, password, mechanism = '']) =>
+      (isAnyone || name === entity) && (Boolean(verb) || configs.includes(mechanism)) && !kept.includes(password),
+  ]
 }
 
 /** `${file:…}` is a config provider's placeholder. @param {(string | undefined)[][]} users @returns {User[]} */

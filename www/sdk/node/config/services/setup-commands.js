@@ -86,14 +86,14 @@ export class SetupCommands {
   }
 
   /** Names the commands that nothing has read, and the undecided ones. @param {Service} service */
-  warningFor({ name, commands, inCases }) {
+  warningFor({ name, commands, inCases, assumed }) {
     /** @param {string[][]} some @param {Applied} [how] */
     const namesOf = (some, how) =>
       [...new Set(some.flatMap((words) => (this.#applied.get(words) === how && changeOf(words)) || []))].join(', ')
     const why = "tabmq can't tell whether the script gets there"
     const ignored = [namesOf(commands), namesOf(inCases).replace(/.$/, `$& (${why})`)].filter(Boolean).join('; ')
     // New topics have a warning with their names.
-    const others = inCases.filter((words) => !changeOf(words)?.endsWith('create'))
+    const others = inCases.filter((words) => !changeOf(words)?.endsWith('create')).concat(assumed.filter(changesAccess))
     const applied = [namesOf(others, 'all'), namesOf(others, 'some')].filter(Boolean).join(', ')
     return [
       ignored && `ignored these commands of ${name}: ${ignored}`,
@@ -114,3 +114,7 @@ export class SetupCommands {
 
 /** @param {Service} service */
 const changesOf = ({ commands, inCases }) => [...commands, ...inCases].filter(changeOf)
+
+/** @param {string[]} words */
+const changesAccess = (words) =>
+  /user|password|permission|import/.test(changeOf(words) ?? '') || /SCRAM-SHA-\d+=/.test(words.join())
