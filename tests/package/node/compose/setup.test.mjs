@@ -255,6 +255,9 @@ test('a password that a script may change closes the ports, unless it stays the 
     'bash -c "</dev/tcp/mq/5672"',
   ])
     assert.equal(doubtsOf(`${probe} && exit 0; rabbitmqctl delete_user guest`), 1, probe)
+  const anew = 'rabbitmqctl delete_user guest; rabbitmqctl add_user guest p'
+  assert.equal(doubtsOf(`${anew}; is-prod && rabbitmqctl delete_user guest`), 1)
+  assert.equal(doubtsOf(`until { ${anew}; }; do sleep 1; done`), 0)
   assert.equal(doubtsOf('echo skipped && exit 0; rabbitmqctl delete_user guest'), 0)
   assert.equal(doubtsOf('CTL=$(which rabbitmqctl); $CTL delete_user guest'), 1)
   assert.equal(withScript(t, 'su rabbitmq -c "rabbitmqctl delete_user guest"').queueServices[0].admitsGuest, false)

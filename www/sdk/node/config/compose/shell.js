@@ -52,6 +52,9 @@ const RUNS_NO_FILE = /^(echo|printf|cat|grep|sed|test|\[\[?|ls|chmod|chown)$/
 const not = (answer) => (answer === undefined ? answer : !answer)
 
 /** @param {string[]} words */
+const hasTool = (words) => words.some((word) => TOOL.test(word))
+
+/** @param {string[]} words */
 const addedUser = (words) => /\badd_user (?!guest )(\S+)/.exec(words.join(' '))?.[1] ?? ''
 
 /** @returns {Script} */
@@ -68,10 +71,16 @@ export function commandsOf(starts, files) {
   if (added.length > 0) usual = readScripts(starts, files, true, new Set(added))
   const possible = usual.isCut ? usual : readScripts(starts, files, false)
   const [applied, undecided] = [usual.commands, usual.inCases].map((some) => new Set(some.map(String)))
+  // A retry changes nothing more, unless it may come after a later change.
+  let next = Infinity
+  for (const key of new Set(usual.commands.filter(hasTool).map(String).reverse())) {
+    const last = possible.lastAt.get(key) ?? next
+    if (last > next) applied.delete(key)
+    else next = last
+  }
   const skipped = [...possible.commands, ...possible.inCases].filter((words) => !undecided.has(String(words)))
   return {
     ...usual,
-    // A retry changes nothing more.
     inCases: [...usual.inCases, ...skipped].filter((words) => !applied.has(String(words))),
     assumed: usual.commands.filter((words) => [usual, possible].some(({ guessed }) => guessed.has(String(words)))),
     edits: [...new Map([...usual.edits, ...possible.edits].map((edit) => [String(edit), edit])).values()],
@@ -90,6 +99,7 @@ function readScripts(starts, files, assumes, missing) {
   /** What each status has depended on: `?` for the broker, a variable, or ''. @type {string[]} */ const questions = []
   /** Whether the script only gets here if something other than the broker succeeds. */ let isGuess = false
   /** @type {Set<string>} */ const guessed = new Set()
+  /** Where each command is last listed. @type {Map<string, number>} */ const lastAt = new Map()
   /** @type {Map<string, string[] | undefined>} */ let variables = new Map()
   /** @type {Map<string, Command[]>} */ const functions = new Map()
   /** The jump that is under way. */ let jump = ''
@@ -499,6 +509,7 @@ function readScripts(starts, files, assumes, missing) {
       return spawn(parse(script), args.slice(1), ` ${words.slice(0, flag + 1).join(' ')}`)
     }
     found[isSure() ? 'commands' : 'inCases'].push(words)
+    lastAt.set(String(words), found.commands.length + found.inCases.length)
     if (isGuess) guessed.add(String(words))
     if (!mode.isUnlikely) found.likely.push(words)
     if (!mode.isUnlikely) missing?.delete(addedUser(words))
@@ -511,7 +522,7 @@ function readScripts(starts, files, assumes, missing) {
     const body = functions.get(words[0]) ?? (isScript ? parse(text) : undefined)
     if (!body) {
       holds = statusOf(words)
-      if (!RUNS_NO_FILE.test(words[0]) && words.some((word) => TOOL.test(word))) return UNKNOWN
+      if (!RUNS_NO_FILE.test(words[0]) && hasTool(words)) return UNKNOWN
       if (!RUNS_NO_FILE.test(words[0])) for (const word of words) if (SCRIPT_NAME.test(word)) named.add(word)
       if (at > 0 || path.endsWith('.sh')) found.unread.push(pathOf(path))
       return outputOf(words, input, (one) => contentsOf(one))
@@ -541,7 +552,7 @@ function readScripts(starts, files, assumes, missing) {
     if (/^(\/.*\/)?(true|false|:|echo|printf|sleep|set|unset)$/.test(words[0])) return !words[0].endsWith('false')
     const text = words.join(' ')
     const step = LOOKUP.test(`${text} `) ? null : STEP.exec(text)
-    if (BROKER_PORT.test(text) || words.some((word) => TOOL.test(word))) questions.push('?')
+    if (BROKER_PORT.test(text) || hasTool(words)) questions.push('?')
     else if (step?.groups?.waits) isGuess = true
     else if (!step && !ROUTINE.test(text)) questions.push('')
     return assumes && step ? true : undefined
@@ -590,7 +601,7 @@ function readScripts(starts, files, assumes, missing) {
     for (const text of files.find(word).map((path) => contentsOf(path, '')))
       if (!followed.has(text)) aside(() => spawn(parse(text), [UNKNOWN], ''))
   }
-  return { ...found, guessed, isCut: budget <= 0 }
+  return { ...found, guessed, lastAt, isCut: budget <= 0 }
 }
 
 /** The values of a flag, as `--flag VALUE` or `--flag=VALUE`. @param {string[]} words @param {string[]} names */
