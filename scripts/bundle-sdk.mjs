@@ -3,6 +3,7 @@
 //
 //   index.js    everything but the wasm; contains the scripts of the workers as strings
 //   inline.js   the same with the wasm, for apps that can't load files at run time
+//   slim.js     index.js, but it loads `migrate` and `salvage` on demand. index.js stays one file, because sites cache it by name
 //   lazy.js     index.js with the wasm of inline.js, which it imports on first use; for Angular
 //   worker.js   the worker of a broker; hub.js: the SharedWorker that connects tabs. For pages whose CSP forbids scripts from strings
 //   node.js     the package for Node, and node.cjs for `require`, which Jest uses; contains thread.js, the script of a broker's thread. cli.js: `npx tabmq`
@@ -16,6 +17,7 @@
 //
 // A bundle gets only the files whose exports it uses, not all that a folder's index.js names, because package.json
 // declares them free of side effects.
+import { createHash } from 'node:crypto'
 import { appendFile, readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -117,11 +119,25 @@ const forBrowser = {
   },
 }
 
+const onDemand = {
+  name: 'on-demand',
+  setup(/** @type {import('esbuild').PluginBuild} */ { onLoad, onResolve }) {
+    onResolve({ filter: /^\.\/rare\.js$/ }, ({ kind, path }) =>
+      kind === 'dynamic-import' ? undefined : { path, namespace: 'on-demand' },
+    )
+    const calls = ['migrate', 'salvage'].map(
+      (name) => `export const ${name} = async (options) => (await import('./rare.js')).${name}(options)`,
+    )
+    onLoad({ filter: /./, namespace: 'on-demand' }, () => ({ contents: calls.join('\n'), resolveDir: sources }))
+  },
+}
+
 /**
  * @param {string} name
- * @param {{ format: 'esm' | 'iife' | 'cjs', texts?: Record<string, string>, source?: string, node?: boolean }} how
+ * @param {{ format: 'esm' | 'iife' | 'cjs', texts?: Record<string, string>, source?: string, node?: boolean,
+ *   chunkNames?: string }} how
  */
-async function bundle(name, { format, texts = {}, source = name, node = false }) {
+async function bundle(name, { format, texts = {}, source = name, node = false, chunkNames }) {
   // Jest has no `import()` in a CommonJS file.
   const load = format === 'cjs' ? 'require' : 'import'
   const replaced = replacing({
@@ -132,7 +148,9 @@ async function bundle(name, { format, texts = {}, source = name, node = false })
   const contents = `export * from './${source}'\nexport { embeddedWasm as _wasm } from './platform/wasm-text.js'`
   const { outputFiles } = await build({
     ...(loadsWasm ? { stdin: { contents, resolveDir: sources } } : { entryPoints: [join(sources, source)] }),
-    outfile: join(out, name),
+    ...(chunkNames
+      ? { splitting: true, outdir: out, entryNames: basename(name, '.js'), chunkNames }
+      : { outfile: join(out, name) }),
     bundle: true,
     // Node prints the line of an error that nobody catches.
     minify: !node,
@@ -145,7 +163,7 @@ async function bundle(name, { format, texts = {}, source = name, node = false })
     platform: node ? 'node' : 'browser',
     plugins: node
       ? [replaced, ...(format === 'iife' ? [] : [forTestRunners]), forNode(format)]
-      : [forBrowser, replaced],
+      : [forBrowser, replaced, ...(chunkNames ? [onDemand] : [])],
     // The workers use no URL, but are bundled from folders that have some.
     logOverride: { 'empty-import-meta': 'silent' },
     write: false,
@@ -246,10 +264,11 @@ const workerText = await bundle('worker.js', { format: 'iife' })
 const hubText = await bundle('hub.js', { format: 'iife' })
 await appendFile(join(out, 'hub.js'), HUB_PADDING)
 const wasmText = await packed('tabmq_bg.wasm')
-await bundle('index.js', {
-  format: 'esm',
-  texts: { 'embedded.js': exporting({ workerText, hubText }) + 'export const wasmText = undefined\n' },
-})
+const texts = { 'embedded.js': exporting({ workerText, hubText }) + 'export const wasmText = undefined\n' }
+const whole = await bundle('index.js', { format: 'esm', texts })
+// An open page must not get another build's chunk. esbuild's own hash would depend on the output folder.
+const hash = createHash('sha256').update(whole).digest('hex').slice(0, 8)
+await bundle('slim.js', { format: 'esm', source: 'index.js', texts, chunkNames: `slim-[name]-${hash}` })
 const threadText = await bundle('thread.js', { format: 'iife', source: 'node/worker.js', node: true })
 const withoutWasm = exporting({ workerText: threadText }) + 'export const wasmText = undefined, hubText = undefined\n'
 const nodeParts = {

@@ -1,5 +1,6 @@
 // The package on sites with strict headers, and in environments where a cluster is impossible and the error says why.
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../support/browser.mjs'
@@ -43,6 +44,26 @@ const nothing = () => ({})
 test('the package can be served by another origin, as a CDN does', { timeout: 120_000 }, async (t) => {
   const cdn = await site(t, () => ({ 'access-control-allow-origin': '*' }))
   await bothTabs(t, await site(t, nothing), `${cdn}/sdk/index.js`)
+})
+
+test('slim.js loads migrate and salvage only when one is called', { timeout: 120_000 }, async (t) => {
+  const asked = []
+  const page = await (await openChromium(t)).open((await site(t, (url) => (asked.push(url), {}))) + PAGE)
+  assert.deepEqual(await use(page, '/sdk/slim.js', { brokers: 1 }), { role: 'owner', offset: '0' })
+  const scripts = () => asked.filter((url) => url.endsWith('.js') && url.startsWith('/sdk/'))
+  const has = (text) => scripts().some((url) => readFileSync(fromRoot(`dist${url}`)).includes(text))
+  const loaded = () => ['Not everything can move', 'Salvage it with'].map(has)
+  assert.deepEqual(loaded(), [false, false])
+  const found = await page.evaluate(async (from) => {
+    const { createCluster, migrate, salvage } = await import(from)
+    const target = await createCluster({ name: 'target', brokers: 1 })
+    await migrate({ from: globalThis.cluster, to: target })
+    await globalThis.cluster.close()
+    const { topics } = await salvage({ name: 'embedded' })
+    return [(await target.kafka().admin().fetchTopicOffsets('orders'))[0].high, topics.length]
+  }, '/sdk/slim.js')
+  assert.deepEqual(found, ['1', 1])
+  assert.deepEqual(loaded(), [true, true])
 })
 
 test('tabs whose pages have the package from different places share a cluster', { timeout: 120_000 }, async (t) => {

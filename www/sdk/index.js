@@ -39,6 +39,5 @@ export {
 } from './kafka/index.js'
 export { checkTopicFiles } from './files/index.js'
 export { connectKafka, mirror } from './remote/index.js'
-export { migrate } from './migrate/index.js'
-export { salvage } from './salvage/index.js'
+export { migrate, salvage } from './rare.js'
 export { createCluster, joinCluster } from './tabs/index.js'

@@ -1,7 +1,7 @@
 // Uses the package, packed as for npm, in an app of each bundler. The app is built or served by the bundler's own command, with
 // no more settings than docs/browser/frameworks.md has, and opened in two tabs of Chromium.
 import assert from 'node:assert/strict'
-import { readdir } from 'node:fs/promises'
+import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, openChromium } from '../../support/browser.mjs'
@@ -55,6 +55,12 @@ testByName('an app works with each bundler, built and in development', { timeout
       assert.equal(code, 0, output)
       const built = await readdir(join(app, 'dist'), { recursive: true })
       assert.equal(built.filter((file) => file.endsWith('.wasm')).length, embedsWasm ? 0 : 2, built.join(' '))
+      if (!name.includes('development'))
+        for (const file of built.filter((one) => one.endsWith('.js')))
+          assert.ok(
+            !/Not everything can move|Salvage it with/.test(await readFile(join(app, 'dist', file), 'utf8')),
+            file,
+          )
       const site = await serve({ mounts: { '/': join(app, 'dist') }, headers: () => headers })
       defer(t, () => site.close())
       assert.deepEqual(await openTwice(context, site.url), RIGHT)
