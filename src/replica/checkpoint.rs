@@ -10,13 +10,15 @@
 //! old value.
 
 use std::fmt::Write;
+use std::ops::Range;
 
 use bytes::Bytes;
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Duration, Instant};
+use tabmq_base::time::Duration;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_effects::Turn;
+use tabmq_log::PartitionLog;
 use tabmq_log::io::{IoOp, IoResult};
 use tabmq_protocol::checksum::crc32c;
 
@@ -36,12 +38,18 @@ pub(super) struct Checkpoint {
     written: SortedMap<LogId, Offset>,
     /// True if a high watermark has moved since the last write.
     is_old: bool,
+    /// True if it must be written in this turn.
+    is_urgent: bool,
 }
 
 impl Checkpoint {
     /// `stored`: the value in storage, if there is one.
     pub(super) fn new(stored: Option<&Bytes>) -> Self {
-        Self { written: stored.map(|bytes| decode(bytes)).unwrap_or_default(), is_old: false }
+        Self {
+            written: stored.map(|bytes| decode(bytes)).unwrap_or_default(),
+            is_old: false,
+            is_urgent: false,
+        }
     }
 
     /// The checkpointed high watermark of a log, or 0 if the checkpoint does not have the log.
@@ -54,8 +62,9 @@ impl Checkpoint {
         self.written.iter().map(|(log, offset)| (*log, *offset))
     }
 
-    /// A high watermark has moved.
-    pub(super) fn moved(&mut self) {
+    /// A high watermark has moved over these offsets.
+    pub(super) fn moved(&mut self, log: &PartitionLog, over: Range<Offset>) {
+        self.is_urgent |= has_abort_within_epoch(log, over);
         self.is_old = true;
     }
 
@@ -69,10 +78,12 @@ impl Checkpoint {
         self.is_old |= matches!(result, IoResult::Failed(_));
     }
 
-    /// Schedules the next write if the checkpoint is old.
-    pub(super) fn plan(&mut self, replicas: &mut Replicas, now: Instant) {
-        if std::mem::take(&mut self.is_old) && replicas.chores.deadline(&Chore::Checkpoint).is_none() {
-            replicas.chores.set(Chore::Checkpoint, now + INTERVAL);
+    /// Writes the checkpoint if it is urgent, or schedules the write if it is old.
+    pub(super) fn plan(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
+        if std::mem::take(&mut self.is_urgent) {
+            self.write(replicas, turn);
+        } else if std::mem::take(&mut self.is_old) && replicas.chores.deadline(&Chore::Checkpoint).is_none() {
+            replicas.chores.set(Chore::Checkpoint, turn.now + INTERVAL);
         }
     }
 
@@ -88,6 +99,20 @@ impl Checkpoint {
         let (key, value) = (HIGH_WATERMARK_CHECKPOINT_KEY.to_owned(), encode(&self.written));
         replicas.ios.submit(turn, IoFor::Checkpoint, IoOp::WriteMeta { key, value, flush: false });
     }
+}
+
+/// True if these offsets have an abort marker that may have left its producer's epoch unchanged. Above the checkpoint, its loss
+/// would pass for a torn write, and the producer's next commit would apply to the aborted records. A new epoch reveals the
+/// loss by itself: see `StaleTransactions`.
+fn has_abort_within_epoch(log: &PartitionLog, offsets: Range<Offset>) -> bool {
+    let first = log.segments().partition_point(|segment| segment.base <= offsets.start).saturating_sub(1);
+    let aborted = log.segments()[first..].iter().flat_map(|segment| &segment.aborted).rev();
+    aborted.take_while(|txn| txn.marker >= offsets.start).filter(|txn| txn.marker < offsets.end).any(|txn| {
+        // A new epoch has no batch before the marker, and begins at sequence 0.
+        let oldest = log.producers().producer(txn.producer_id).and_then(|producer| producer.batches().next());
+        oldest
+            .is_some_and(|batch| batch.last_offset < txn.marker || batch.last_sequence != batch.offset_delta)
+    })
 }
 
 fn encode(high_watermarks: &SortedMap<LogId, Offset>) -> Bytes {

@@ -583,7 +583,7 @@ impl ReplicaManager {
         reclaim::watch(&mut self.replicas, turn.now);
         self.followers.send(&self.replicas, turn);
         isr_checks::send(&mut self.replicas, turn);
-        self.checkpoint.plan(&mut self.replicas, turn.now);
+        self.checkpoint.plan(&mut self.replicas, turn);
     }
 
     /// Raises high watermarks, and wakes the requests that wait for the partitions changed in this turn.
@@ -595,8 +595,8 @@ impl ReplicaManager {
                 if self.replicas.partitions.get(&log).is_none_or(|partition| partition.leading().is_none()) {
                     self.followers.look_at(log);
                 }
-                if let Some(partition) = self.replicas.advance(turn, log) {
-                    self.checkpoint.moved();
+                if let Some((partition, before)) = self.replicas.advance(turn, log) {
+                    self.checkpoint.moved(&partition.log, before..partition.high_watermark);
                     if partition.leading().is_some() {
                         self.progress.insert(log, partition.high_watermark);
                     }

@@ -7,7 +7,7 @@
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, Timers};
-use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, TopicPartition};
+use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, TopicPartition};
 use tabmq_effects::{RequestId, StorageUser, Turn};
 use tabmq_log::PartitionLog;
 use tabmq_log::io::{IoId, IoOp};
@@ -227,7 +227,8 @@ impl Replicas {
 
     /// Raises a partition's high watermark, and emits an event with the replica's offsets. Returns the partition if its
     /// high watermark has moved.
-    pub(super) fn advance(&mut self, turn: &mut Turn<'_>, log: LogId) -> Option<&Partition> {
+    /// The offset is its previous high watermark.
+    pub(super) fn advance(&mut self, turn: &mut Turn<'_>, log: LogId) -> Option<(&Partition, Offset)> {
         let partition = self.partitions.get_mut(&log)?;
         if let Role::Leader(leader) = &mut partition.role {
             leader.count_skipped_fetches(&self.fetched_at, &partition.isr, partition.log.log_end_offset());
@@ -235,9 +236,10 @@ impl Replicas {
         }
         let (directory, lag_max) = (&self.directory, self.config.replica_lag_time_max());
         let eligible = |id, epoch| directory.is_eligible(id, epoch);
+        let before = partition.high_watermark;
         let moved = partition.advance_high_watermark(turn.now, lag_max, eligible);
         turn.fx.events.extend(partition.progress_event());
         turn.fx.events.extend(partition.segments_event());
-        moved.then_some(partition)
+        moved.then_some((partition, before))
     }
 }

@@ -33,14 +33,17 @@ async function consumed(brokers) {
   }
 }
 
+const completed = (cluster) =>
+  until('the marker is written', async () =>
+    (await cluster.kafka().admin().listTransactions()).transactions[0]?.state.startsWith('Complete'),
+  )
+
 async function transact(cluster, end, ...values) {
   const producer = cluster.kafka().producer({ transactionalId: 'pay' })
   const transaction = await producer.transaction()
   for (const value of values) await transaction.send({ topic: 'orders', messages: [{ key: value.trim(), value }] })
   await transaction[end]()
-  await until('the marker is written', async () =>
-    (await cluster.kafka().admin().listTransactions()).transactions[0].state.startsWith('Complete'),
-  )
+  await completed(cluster)
   await producer.disconnect()
 }
 
@@ -154,6 +157,40 @@ for (const [tier, what, brokers, change, later, killed = []] of /** @type {const
     await restored.restore(await cluster.snapshot())
     await check(restored)
     assert.deepEqual(cluster.losses(), [])
+  })
+
+for (const [tier, ids] of /** @type {const} */ ([
+  [test, [1]],
+  [testMore, [1, 2, 3]],
+]))
+  tier(`kafkajs commits no aborted record after a crash cuts the marker off on brokers ${ids}`, async (t) => {
+    t.mock.method(console, 'warn', () => {})
+    const options = optionsOf(t, ids.length)
+    const cluster = await open(t, options)
+    const brokers = [...(await cluster.listen({ port: 0 }))]
+    const producer = kafkajs(brokers).producer({ transactionalId: 'pay' })
+    t.after(() => producer.disconnect())
+    await producer.connect()
+    async function send(value, end) {
+      const transaction = await producer.transaction()
+      await transaction.send({ topic: 'orders', messages: [{ value }] })
+      await transaction[end]()
+    }
+    const informed = new Set()
+    cluster.on('event', (event) => {
+      if (event.type === 'partitionProgress' && event.topic === 'orders' && event.highWatermark === 2)
+        informed.add(event.broker)
+    })
+    await send('cancelled', 'abort')
+    await until('every replica knows that the marker is committed', () => informed.size === ids.length)
+    await completed(cluster)
+    await Promise.all(ids.map((id) => cluster.kill(id)))
+    damage(options.dataDir, 'cancelled', atAbort(cut))
+    await Promise.all(ids.map((id) => cluster.start(id)))
+    await completed(cluster)
+    await send('last', 'commit')
+    assert.deepEqual(await consumed(brokers), ['last'])
+    await until('the loss is listed', () => cluster.losses().length > 0)
   })
 
 test('a withheld transaction replaces no value in a compaction, nor in that of its backup', async (t) => {
