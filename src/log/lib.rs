@@ -43,7 +43,7 @@ pub use reading::Damaged;
 pub use recovery::{CutReason, LogOpening, Opened, RecoveryReport, Rescan};
 pub use retention::{Expired, RetentionReason};
 pub use seal::{stored_batches, unsealed};
-pub use segment::{DecodedRow, Segment, SegmentFacts, TimeIndexEntry, decode_row};
+pub use segment::{DecodedRow, Segment, SegmentFacts, TimeIndexEntry, decode_row, row_end};
 pub use timestamps::{TimestampLookup, TimestampOffset};
 
 /// A broker handles its other inputs after it has read or decompressed about this many bytes of batches.

@@ -292,6 +292,12 @@ pub fn decode_row(row: &SegmentRow) -> Option<DecodedRow> {
     decode_with_trailer(row).map(|(decoded, _)| decoded)
 }
 
+/// The base of the next segment, if the row states it.
+pub fn row_end(row: &SegmentRow) -> Option<Offset> {
+    let Trailer::End(end) = decode_with_trailer(row)?.1? else { return None };
+    Some(end)
+}
+
 pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Option<Trailer>)> {
     let mut reader = Reader(&row.bytes);
     let version = reader.u8()?;

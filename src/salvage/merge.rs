@@ -57,7 +57,7 @@ impl<'a> Merge<'a> {
             cleanest: None,
             lost_records: BTreeMap::new(),
             retained_from: firsts.min().unwrap_or_default(),
-            end_min: rows().map(|row| row.segment.base).fold(log.high_watermark, Offset::max),
+            end_min: log.high_watermark,
             epoch: LeaderEpoch(0),
             has_begun: false,
             end: log.start(),
@@ -67,8 +67,14 @@ impl<'a> Merge<'a> {
         };
         merge.spans.sort_by_key(|span| Reverse(span.first));
         for (broker, rows) in &segments {
-            for (at, row) in rows.iter().enumerate().filter(|(_, row)| row.segment.sparse) {
-                merge.check_sparse(host, *broker, row, rows.get(at + 1)).await?;
+            for (at, row) in rows.iter().enumerate() {
+                // The rows in between may be lost, and those of older versions state no end.
+                let next = rows.get(at + 1).map(|next| next.segment.base);
+                let next = log.segment_end(*broker, row.segment.base).into_iter().chain(next).min();
+                merge.end_min = merge.end_min.max(next.unwrap_or(row.segment.base));
+                if row.segment.sparse {
+                    merge.check_sparse(host, *broker, row, next).await?;
+                }
             }
         }
         Ok(merge)
@@ -160,9 +166,8 @@ impl<'a> Merge<'a> {
         host: &impl Host,
         broker: BrokerId,
         DecodedRow { segment, closed, .. }: &DecodedRow,
-        next: Option<&DecodedRow>,
+        next: Option<Offset>,
     ) -> Result<(), Stopped> {
-        let next = next.map(|next| next.segment.base);
         let offsets = segment.base..next.unwrap_or(Offset(i64::MAX));
         let (mut size, mut end, mut is_damaged) = (0, segment.base, false);
         let below = &self.spans[self.spans.partition_point(|span| span.first >= offsets.end)..];

@@ -6,7 +6,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use tabmq_base::types::{BrokerId, LogId, Offset};
 use tabmq_log::io::{Chunk, SegmentRow};
-use tabmq_log::{DecodedRow, decode_row};
+use tabmq_log::{DecodedRow, decode_row, row_end};
 use tabmq_protocol::checksum::crc32c;
 use tabmq_storage::formats::unbundle;
 
@@ -95,6 +95,11 @@ impl Log {
         let decode =
             |(base, bytes): (&Offset, &Bytes)| decode_row(&SegmentRow { base: *base, bytes: bytes.clone() });
         self.rows.iter().map(|(broker, rows)| (*broker, rows.iter().filter_map(decode).collect())).collect()
+    }
+
+    /// The end that a replica's row states for its segment.
+    pub fn segment_end(&self, broker: BrokerId, base: Offset) -> Option<Offset> {
+        row_end(&SegmentRow { base, bytes: self.rows.get(&broker)?.get(&base)?.clone() })
     }
 
     /// The log start offset.

@@ -191,3 +191,20 @@ fn what_compaction_has_removed_is_neither_missing_nor_taken_from_a_stale_replica
     log.spans.remove(2);
     assert_eq!(saved_with(&log, &BTreeSet::new()), "abe 2..4");
 }
+
+#[test]
+fn a_row_s_end_reveals_what_is_lost_together_with_the_next_row() {
+    let all = batches("abcde");
+    let mut log = log_of(&[&[0, 4].map(|at| sealed(&all[at..=at]))]);
+    let mut clean = Segment { sparse: true, cleaned_to: Some(Offset(2)), ..segment(0) };
+    clean.facts.size_bytes = all[0].len() as u64;
+    // Version 5 adds the end.
+    let body = [&clean.encode(true, Offset::ZERO, &[]).bytes[5..], &2i64.to_be_bytes()].concat();
+    let first = (Offset::ZERO, Bytes::from([&[5][..], &crc32c(&body).to_be_bytes(), &body].concat()));
+    let last = (Offset(4), segment(4).encode(false, Offset::ZERO, &[]).bytes);
+    log.rows.insert(BrokerId(1), [first.clone(), last].into());
+    assert_eq!(saved_with(&log, &BTreeSet::new()), "ae 2..4");
+    log.rows.insert(BrokerId(1), [first].into());
+    log.spans.clear();
+    assert_eq!(saved_with(&log, &BTreeSet::new()), " 0..");
+}
