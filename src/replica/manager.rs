@@ -24,27 +24,27 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, Serve};
 
-use super::checkpoint::{Checkpoint, HIGH_WATERMARK_CHECKPOINT_KEY};
-use super::describe::{self, Space};
-use super::fetch::Fetches;
-use super::follow::Followers;
-use super::intake::{self, Intake};
-use super::list_offsets::{self, Lookups};
-use super::local::LocalReads;
-use super::markers::{self, Markers};
-use super::pacing::Pacing;
-use super::partition::Concerns;
-use super::produce::{self, Produces};
-use super::reclaim;
-use super::repair::Repairs;
-use super::replicas::{Chore, IoFor, Replicas};
-use super::retention::{self, Deletions};
-use super::spec::{LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
-use super::status::{Glance, ReplicaStatus};
-use super::storage::{self, StoredLogs};
-use super::tails::Tails;
-use super::transactions::{self, Unverified, Verified};
-use super::{compaction, damage, isr_checks, loss};
+use super::follower::follow::Followers;
+use super::follower::repair::Repairs;
+use super::maintenance::checkpoint::{Checkpoint, HIGH_WATERMARK_CHECKPOINT_KEY};
+use super::maintenance::reclaim;
+use super::maintenance::retention::{self, Deletions};
+use super::maintenance::storage::{self, StoredLogs};
+use super::maintenance::tails::Tails;
+use super::maintenance::{compaction, damage, isr_checks, loss};
+use super::reads::describe::{self, Space};
+use super::reads::fetch::Fetches;
+use super::reads::list_offsets::{self, Lookups};
+use super::reads::local::LocalReads;
+use super::state::partition::Concerns;
+use super::state::replicas::{Chore, IoFor, Replicas};
+use super::state::spec::{LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
+use super::state::status::{Glance, ReplicaStatus};
+use super::writes::intake::{self, Intake};
+use super::writes::markers::{self, Markers};
+use super::writes::pacing::Pacing;
+use super::writes::produce::{self, Produces};
+use super::writes::transactions::{self, Unverified, Verified};
 
 /// The replicas of one broker, with the requests that wait for them.
 #[derive(Debug, Clone)]

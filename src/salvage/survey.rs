@@ -69,7 +69,7 @@ impl Survey {
         self.log(log).rows.entry(broker).or_default().insert(row.base, row.bytes);
     }
 
-    /// Reads a broker's checkpoint (`replica/checkpoint.rs`).
+    /// Reads a broker's checkpoint (`replica/maintenance/checkpoint.rs`).
     pub(crate) fn add_high_watermarks(&mut self, text: &[u8]) {
         let text = String::from_utf8_lossy(text);
         if text

@@ -1,0 +1,297 @@
+//! The follower's side: applies a leader's fetch responses to the logs here.
+
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId};
+use tabmq_effects::{Effects, PeerResult, RequestId, Turn};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::messages::fetch_response::PartitionData;
+use tabmq_protocol::{ErrorCode, Response};
+
+use super::fetcher::{FetchSettings, Fetcher, Position};
+use crate::maintenance::reclaim::follower_takes;
+use crate::state::partition::{Partition, Role};
+use crate::state::replicas::Replicas;
+use crate::state::shortage::FULL_FETCH_BYTES;
+
+/// How much longer than `wait_max` the leader's response may take.
+const ANSWER_TIME: Duration = Duration::from_millis(500);
+
+/// The partitions that follow a leader, and their fetchers.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Followers {
+    /// By leader.
+    fetchers: SortedMap<BrokerId, Fetcher>,
+    /// True if there may be a fetch to send.
+    due: bool,
+    deadline: Option<Instant>,
+}
+
+impl Followers {
+    /// Fetches a partition from `leader` only.
+    pub(crate) fn follow(&mut self, log: LogId, leader: Option<BrokerId>) {
+        for fetcher in self.fetchers.values_mut() {
+            fetcher.remove(log);
+        }
+        self.fetchers.retain(|id, fetcher| !fetcher.is_empty() || Some(*id) == leader);
+        if let Some(leader) = leader {
+            self.fetchers.entry(leader).or_insert_with(|| Fetcher::new(leader)).add(log);
+            self.due = true;
+        }
+    }
+
+    /// Marks a partition whose position or readiness may have changed.
+    pub(crate) fn look_at(&mut self, log: LogId) {
+        for fetcher in self.fetchers.values_mut() {
+            self.due |= fetcher.look_at(log);
+        }
+    }
+
+    /// Lets the next `send` look for fetches that are due.
+    pub(crate) fn look_again(&mut self) {
+        self.due = true;
+    }
+
+    /// Ends the pauses after failures: the leaders may be reachable again.
+    pub(crate) fn retry_now(&mut self) {
+        for fetcher in self.fetchers.values_mut() {
+            fetcher.retry_now();
+        }
+        self.due = true;
+    }
+
+    /// When the next pause ends.
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
+        self.deadline
+    }
+
+    pub(crate) fn tick(&mut self, now: Instant) {
+        self.due |= self.deadline.is_some_and(|at| at <= now);
+    }
+
+    /// Sends the fetches that are due.
+    pub(crate) fn send(&mut self, replicas: &Replicas, turn: &mut Turn<'_>) {
+        if !std::mem::take(&mut self.due) {
+            return;
+        }
+        let config = &replicas.config;
+        let wait_max = config.replica_fetch_wait_max();
+        let settings = FetchSettings {
+            node_id: replicas.node_id,
+            broker_epoch: replicas.broker_epoch,
+            wait_max,
+            min_bytes: i32::try_from(config.replica_fetch_min_bytes()).unwrap_or(i32::MAX),
+            response_bytes_max: match replicas.storage_full {
+                true => FULL_FETCH_BYTES,
+                false => i32::try_from(config.replica_fetch_response_max_bytes()).unwrap_or(i32::MAX),
+            },
+            partition_bytes_max: i32::try_from(config.replica_fetch_max_bytes()).unwrap_or(i32::MAX),
+            timeout: (wait_max + ANSWER_TIME).max(config.replica_lag_time_max() / 2),
+        };
+        self.deadline = None;
+        for fetcher in self.fetchers.values_mut() {
+            fetcher.send(turn, &settings, |log| position(replicas.partitions.get(&log)?));
+            self.deadline = earliest(self.deadline, fetcher.next_deadline(turn.now));
+        }
+    }
+
+    /// Takes a leader's response.
+    pub(crate) fn answered(
+        &mut self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
+        (id, from): (RequestId, BrokerId),
+        result: PeerResult,
+    ) {
+        let Some(fetcher) = self.fetchers.get_mut(&from) else { return };
+        let Some(asked) = fetcher.finished(id) else { return };
+        self.due = true;
+        let response = match result {
+            Ok(Response::Fetch(response)) => response,
+            _ => return fetcher.leader_failed(turn.now, &asked),
+        };
+        match ErrorCode::try_from_code(response.error_code) {
+            None => fetcher.leader_answered(&asked, response.session_id),
+            Some(error @ (ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)) => {
+                return fetcher.session_lost(&asked, error);
+            }
+            Some(_) => return fetcher.leader_failed(turn.now, &asked),
+        }
+        for topic in response.responses {
+            for data in topic.partitions {
+                let partition = PartitionIndex(data.partition_index);
+                let log = LogId { topic_id: TopicId(topic.topic_id), partition };
+                let Some(asked) = fetcher.position(&asked, log) else { continue };
+                match take_fetched(replicas, turn, log, asked, data) {
+                    Outcome::Taken => fetcher.succeeded(log),
+                    Outcome::Failed => fetcher.failed(turn.now, log),
+                    Outcome::Overtaken => {}
+                }
+            }
+        }
+    }
+}
+
+fn take_fetched(
+    replicas: &mut Replicas,
+    turn: &mut Turn<'_>,
+    log: LogId,
+    asked: Position,
+    data: PartitionData,
+) -> Outcome {
+    let Some(partition) = replicas.partitions.get_mut(&log) else { return Outcome::Overtaken };
+    if partition.leader_epoch != asked.leader_epoch || !matches!(partition.role, Role::Follower { .. }) {
+        return Outcome::Overtaken;
+    }
+    let error = ErrorCode::try_from_code(data.error_code);
+    let diverges = data.diverging_epoch.end_offset >= 0;
+    // After one truncation the rest of the log may still diverge, so the leader's high watermark does not apply to it yet.
+    if error.is_none() && !diverges {
+        partition.heard_high_watermark(Offset(data.high_watermark));
+        replicas.touched.insert(log);
+    }
+    // The response to an earlier fetch has moved the log end since.
+    if position(partition) != Some(asked) {
+        return Outcome::Overtaken;
+    }
+    let is_taken = |records| follower_takes(partition, records, Offset(data.high_watermark));
+    let refused =
+        replicas.storage_full && partition.gives_way() && !data.records.as_ref().is_some_and(is_taken);
+    let outcome = match error {
+        Some(ErrorCode::OffsetOutOfRange) => partition.out_of_range(Offset(data.log_start_offset), turn.fx),
+        Some(ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) if !refused => {
+            partition.append_kept(turn.now);
+            Outcome::Failed
+        }
+        Some(_) => Outcome::Failed,
+        None if diverges => {
+            let epoch = LeaderEpoch(data.diverging_epoch.epoch);
+            partition.diverged(epoch, Offset(data.diverging_epoch.end_offset), turn.fx)
+        }
+        None if refused && data.records.as_ref().is_some_and(|records| !records.is_empty()) => {
+            // Deleting what the leader has deleted may be the only way to get room.
+            partition.adopt_log_start(Offset(data.log_start_offset), turn);
+            Outcome::Failed
+        }
+        None => partition.take_data(turn, data),
+    };
+    replicas.ios.submit_log(turn, partition);
+    replicas.touched.insert(log);
+    outcome
+}
+
+/// The result of one partition's part of a response.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Taken,
+    /// Failed: try again after a pause.
+    Failed,
+    /// The log end has moved since the request.
+    Overtaken,
+}
+
+/// Where a partition's next fetch begins. `None` while it can't be fetched.
+fn position(partition: &Partition) -> Option<Position> {
+    let ready = matches!(partition.role, Role::Follower { .. })
+        && !partition.damage.awaits_repair
+        && partition.is_settled()
+        && !partition.log.storage_failed();
+    ready.then(|| Position {
+        leader_epoch: partition.leader_epoch,
+        offset: partition.log.log_end_offset(),
+        last_fetched_epoch: partition.log.latest_epoch(),
+        log_start: partition.log.log_start_offset(),
+    })
+}
+
+impl Partition {
+    fn heard_high_watermark(&mut self, of_leader: Offset) {
+        if let Role::Follower { leader_high_watermark } = &mut self.role {
+            *leader_high_watermark = of_leader;
+        }
+    }
+
+    /// Appends the leader's records.
+    fn take_data(&mut self, turn: &mut Turn<'_>, data: PartitionData) -> Outcome {
+        let end = self.log.log_end_offset();
+        // With its records the leader has deleted their epochs, so it can't tell whether this log's last ones diverge.
+        let is_unchecked = self.high_watermark < end && self.log.latest_epoch() != Some(self.leader_epoch);
+        if is_unchecked && data.log_start_offset >= end.0 {
+            self.start_at(end);
+        }
+        if let Some(records) = data.records.filter(|records| !records.is_empty()) {
+            // DeleteRecords may leave the leader's log start within a batch, which comes whole (KAFKA-6975).
+            let first = batches(&records).next().and_then(Result::ok).map(|(header, _)| header.base_offset);
+            if let Some(base) = first.filter(|base| *base < end && self.log.log_start_offset() == end) {
+                self.start_at(base);
+            }
+            match self.log.append_as_follower(&records, turn.now) {
+                Err(_) => return Outcome::Failed,
+                Ok(info) => {
+                    if let Some(base) = info.rolled {
+                        let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
+                        turn.fx.event(ClusterEvent::SegmentRolled { topic, partition, base });
+                    }
+                }
+            }
+            self.append_kept(turn.now);
+        }
+        self.adopt_log_start(Offset(data.log_start_offset), turn);
+        Outcome::Taken
+    }
+
+    /// Appends the records that a repair has kept for this place in the log.
+    fn append_kept(&mut self, now: Instant) {
+        while let Some(batches) = self.damage.kept.after(&self.log)
+            && self.log.append_as_follower(&batches, now).is_ok()
+        {}
+    }
+
+    fn adopt_log_start(&mut self, leader_start: Offset, turn: &Turn<'_>) {
+        let start = leader_start.min(self.high_watermark);
+        if start > self.log.log_start_offset() {
+            self.log.delete_before(start, turn.now);
+        }
+    }
+
+    /// The logs diverge after the leader's end of `epoch`: truncates there, or at the end of the largest lower epoch in
+    /// this log. The next fetch shows whether that was enough (KIP-279, KIP-595).
+    ///
+    /// After clean elections the truncation is never below the high watermark. An unclean election loses committed records
+    /// by design: the high watermark goes back with the log, and the event says how far.
+    pub(crate) fn diverged(&mut self, epoch: LeaderEpoch, leader_end: Offset, fx: &mut Effects) -> Outcome {
+        let to = match self.log.end_offset_for_epoch(epoch) {
+            Some((ours, our_end)) if ours == epoch => our_end.min(leader_end),
+            Some((_, our_end)) => our_end,
+            None => leader_end,
+        };
+        let from = self.log.log_end_offset();
+        if to >= from {
+            return Outcome::Failed;
+        }
+        let to = self.log.truncate_to(to);
+        self.log_cut();
+        let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
+        fx.event(ClusterEvent::Truncated { topic, partition, from, to });
+        Outcome::Taken
+    }
+
+    /// This log's end is outside the leader's log. If it is below the leader's log start, this log is emptied and begins
+    /// there. Otherwise the leader's log is shorter for the moment, because one of its writes failed.
+    fn out_of_range(&mut self, leader_start: Offset, fx: &mut Effects) -> Outcome {
+        let from = self.log.log_end_offset();
+        if leader_start <= from {
+            return Outcome::Failed;
+        }
+        self.start_at(leader_start);
+        let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
+        fx.event(ClusterEvent::Truncated { topic, partition, from, to: leader_start });
+        Outcome::Taken
+    }
+
+    fn start_at(&mut self, offset: Offset) {
+        self.log.truncate_fully_and_start_at(offset);
+        self.high_watermark = offset;
+    }
+}

@@ -1,0 +1,43 @@
+//! Chooses the next log to compact (Kafka's `LogCleanerManager`): one at a time, the dirtiest first. Each replica
+//! compacts its own log.
+
+use tabmq_base::types::LogId;
+use tabmq_effects::Turn;
+
+use super::reclaim::lacks_space;
+use crate::state::cleaning::{is_worth, keys_budget};
+use crate::state::replicas::{Chore, Replicas};
+
+/// Begins the most urgent cleaning, unless one is under way.
+pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
+    replicas.chores.set(Chore::Clean, turn.now + replicas.config.log_cleaner_backoff());
+    let busy = replicas.partitions.values().any(|partition| partition.log.is_cleaning());
+    if busy || !replicas.config.log_cleaner_enable() {
+        return;
+    }
+    let dirtiest = replicas
+        .partitions
+        .values()
+        .filter(|partition| !lacks_space(replicas, partition))
+        .filter_map(|partition| {
+            let dirt = partition.log.dirt(turn.now, partition.high_watermark)?;
+            is_worth(dirt, &partition.config).then_some((dirt.permille, partition.id, dirt))
+        })
+        .max_by_key(|(permille, id, _)| (*permille, *id));
+    let Some((_, log, dirt)) = dirtiest else { return };
+    let budget = keys_budget(&replicas.config);
+    let Some(partition) = replicas.partitions.get_mut(&log) else { return };
+    partition.cleaning.begin(turn.now, &mut partition.log, partition.high_watermark, budget, dirt);
+    partition.cleaning.tell(&partition.tp, &mut partition.log, turn.fx);
+    replicas.ios.submit_log(turn, partition);
+}
+
+/// Called when storage has completed an operation of this log: reports the progress of its cleaning, and begins the next
+/// cleaning if this one has ended.
+pub(crate) fn progressed(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
+    let Some(partition) = replicas.partitions.get_mut(&log) else { return };
+    if partition.cleaning.tell(&partition.tp, &mut partition.log, turn.fx) {
+        replicas.reclaim.cleaned(log);
+        clean_dirtiest(replicas, turn);
+    }
+}

@@ -1,0 +1,99 @@
+//! Lets the queue server's journal make room on a full storage.
+//!
+//! The journal deletes a message with tombstones, so it must be able to write before it can free anything. While the storage of an
+//! in-sync replica is full, the leader takes only batches of tombstones. Each replica stores them in its reserve, and compacts its
+//! log at once. A tombstone is smaller than what it deletes, so each round makes room for a larger one.
+
+use bytes::Bytes;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{Offset, TopicPartition};
+use tabmq_effects::Turn;
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::records::decode_records;
+
+use crate::state::cleaning::keys_budget;
+use crate::state::partition::Partition;
+use crate::state::replicas::{Chore, Replicas};
+use crate::state::shortage::{JOURNAL_TOPIC, PAUSE, Round, Shortage, is_journal};
+
+/// How much tombstones may make the log grow before the first cleaning. Cleaning needs the rest of the reserve.
+const GROWTH_BYTES: u64 = 256 << 10;
+/// An active segment above this size is closed.
+const ACTIVE_BYTES_MAX: u64 = 128 << 10;
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+
+/// True for the journal while this broker's storage is full, or that of a follower that it must wait for.
+pub(crate) fn lacks_space(replicas: &Replicas, partition: &Partition) -> bool {
+    let has_full_follower = replicas.reclaim.full_followers.iter().any(|id| partition.isr.contains(id));
+    (replicas.storage_full || has_full_follower && partition.leading().is_some()) && is_journal(partition)
+}
+
+/// True if a leader refuses these records for lack of space.
+pub(crate) fn leader_refuses(replicas: &Replicas, partition: &Partition, records: &Bytes) -> bool {
+    if !lacks_space(replicas, partition) {
+        return replicas.storage_full && partition.gives_way();
+    }
+    let has_room =
+        replicas.reclaim.shortage.as_ref().is_some_and(|it| partition.log.size_bytes() < it.bytes_max);
+    !(has_room && are_tombstones(records))
+}
+
+/// True if a follower takes these records although its storage is full. Besides tombstones, these are the few batches that the
+/// leader took before it knew: no tombstone can be committed before them.
+pub(crate) fn follower_takes(partition: &Partition, records: &Bytes, leader_high_watermark: Offset) -> bool {
+    is_journal(partition)
+        && (partition.log.log_end_offset() >= leader_high_watermark || are_tombstones(records))
+}
+
+fn are_tombstones(records: &Bytes) -> bool {
+    batches(records).all(|found| {
+        let decoded = found.and_then(|(_, range)| decode_records(&records.slice(range)));
+        decoded.is_ok_and(|decoded| decoded.iter().all(|record| record.value.is_none()))
+    })
+}
+
+/// Notices that the journal has begun to lack space.
+pub(crate) fn watch(replicas: &mut Replicas, now: Instant) {
+    let may_lack = replicas.storage_full || !replicas.reclaim.full_followers.is_empty();
+    if may_lack
+        && replicas.reclaim.shortage.is_none()
+        && let Some(partition) = replicas.named(&TopicPartition::new(JOURNAL_TOPIC, 0))
+        && lacks_space(replicas, partition)
+    {
+        let (log, bytes_max) = (partition.id, partition.log.size_bytes() + GROWTH_BYTES);
+        replicas.reclaim.shortage =
+            Some(Shortage { log, bytes_max, round: None, last: None, next_at: now + PAUSE, seen_at: now });
+        replicas.chores.set(Chore::Reclaim, now + CHECK_INTERVAL);
+    }
+}
+
+/// Begins the next cleaning if one is due.
+pub(crate) fn check(replicas: &mut Replicas, turn: &mut Turn<'_>) {
+    let Some(mut shortage) = replicas.reclaim.shortage.take() else { return };
+    let lacks = replicas.partitions.get(&shortage.log).is_some_and(|it| lacks_space(replicas, it));
+    if lacks {
+        shortage.seen_at = turn.now;
+    }
+    let lasts = turn.now.since(shortage.seen_at) < PAUSE;
+    let Some(partition) = replicas.partitions.get_mut(&shortage.log).filter(|_| lasts) else { return };
+    if lacks {
+        partition.log.roll_above(turn.now, ACTIVE_BYTES_MAX);
+    } else {
+        shortage.bytes_max = partition.log.size_bytes() + GROWTH_BYTES;
+    }
+    if lacks
+        && !partition.log.is_cleaning()
+        && let Some(how) = shortage.next(turn.now, partition).filter(|_| replicas.config.log_cleaner_enable())
+    {
+        let (high_watermark, log) = (partition.high_watermark, &mut partition.log);
+        let (first_dirty, bytes) = (log.first_dirty(), log.size_bytes());
+        log.begin_reclaiming(turn.now, high_watermark, keys_budget(&replicas.config), how);
+        let has_finished = !log.is_cleaning() && log.io_idle() && !log.storage_failed();
+        shortage.round =
+            Some(Round { how, began_at: turn.now, high_watermark, first_dirty, bytes, has_finished });
+        partition.cleaning.follow(log);
+    }
+    replicas.ios.submit_log(turn, partition);
+    replicas.reclaim.shortage = Some(shortage);
+    replicas.chores.set(Chore::Reclaim, turn.now + CHECK_INTERVAL);
+}

@@ -1,0 +1,226 @@
+//! Opens and deletes logs, takes the results of their storage operations, and tries again after failures.
+
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_effects::Turn;
+use tabmq_log::io::{IoError, IoOp, IoResult};
+use tabmq_log::{IoOutcome, LogConfig, LogOpening, Losses, PartitionLog, RecoveryReport};
+
+use super::loss::Missing;
+use crate::state::directory::is_internal;
+use crate::state::log_config::log_config;
+use crate::state::partition::Partition;
+use crate::state::replicas::{Chore, IoFor, Replicas};
+use crate::state::spec::{PartitionSpec, RoleChange};
+
+/// Time between two attempts after a storage failure.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// A log found in storage that belongs to no known partition yet.
+#[derive(Debug, Clone)]
+struct Stray {
+    log: PartitionLog,
+    incarnation: u64,
+    /// Problems found when it was opened. They are reported once the partition's name is known.
+    reports: Vec<RecoveryReport>,
+    /// False if it has lost all its segment rows. The records before its first chunk may be lost with them.
+    knows_start: bool,
+}
+
+/// The logs in storage that are not those of a replica here.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct StoredLogs {
+    strays: SortedMap<LogId, Stray>,
+    /// Logs that storage failed to delete.
+    undeleted: SortedSet<LogId>,
+    /// Number of logs opened. It distinguishes a log from a deleted one with the same id.
+    incarnations: u64,
+}
+
+impl StoredLogs {
+    /// Opens a log found in storage when the broker started.
+    pub(crate) fn recover(
+        &mut self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
+        id: LogId,
+        found: LogOpening,
+    ) {
+        self.incarnations += 1;
+        let incarnation = self.incarnations;
+        let knows_start = found.has_rows();
+        let (log, ops, reports) = PartitionLog::recover(id, LogConfig::default(), found, turn.now);
+        for op in ops {
+            replicas.ios.submit(turn, IoFor::Log { log: id, incarnation }, op);
+        }
+        self.strays.insert(id, Stray { log, incarnation, reports, knows_start });
+    }
+
+    /// True if no log that was found is damaged, or ends below its high watermark.
+    pub(crate) fn are_intact(&self, mut high_watermarks: impl Iterator<Item = (LogId, Offset)>) -> bool {
+        let end = |log| self.strays.get(&log).map_or(Offset::ZERO, |stray| stray.log.log_end_offset());
+        self.strays.values().all(|stray| stray.log.damaged_from().is_none())
+            && high_watermarks.all(|(log, offset)| offset <= end(log))
+    }
+
+    /// The logs that belong to no known partition.
+    pub(crate) fn strays(&self) -> Vec<LogId> {
+        self.strays.keys().copied().collect()
+    }
+
+    /// Opens a replica with the log found in storage, or with a new one. `high_watermark`: the checkpointed one.
+    pub(crate) fn open(
+        &mut self,
+        turn: &mut Turn<'_>,
+        spec: &PartitionSpec,
+        high_watermark: Offset,
+    ) -> Partition {
+        let id = spec.log_id();
+        let mut found = self.strays.remove(&id).unwrap_or_else(|| {
+            self.incarnations += 1;
+            let (mut log, _, _) =
+                PartitionLog::recover(id, log_config(spec), LogOpening::default(), turn.now);
+            if self.undeleted.remove(&id) {
+                log.truncate_fully_and_start_at(Offset::ZERO);
+            }
+            Stray { log, incarnation: self.incarnations, reports: Vec::new(), knows_start: true }
+        });
+        for RecoveryReport { end, bytes_cut, reason, .. } in found.reports {
+            let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
+            let event = |reason| ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason };
+            turn.fx.event_because(reason.coded(), event);
+        }
+        // With other replicas, the log may have been truncated on purpose since the checkpoint, and is filled again.
+        if spec.replicas.len() == 1 {
+            found.log.expect_end(high_watermark);
+        }
+        let missing_start = (!found.knows_start).then(|| Offset::ZERO..found.log.log_start_offset());
+        let missing_end = found.log.log_end_offset()..high_watermark;
+        let missing = missing_start.iter().chain(found.log.holes()).chain([&missing_end]);
+        for hole in missing.filter(|offsets| !offsets.is_empty()) {
+            let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
+            turn.fx.event(ClusterEvent::LogDamaged {
+                topic,
+                partition,
+                from: hole.start,
+                to: Some(hole.end),
+            });
+            let is_cut_off = spec.replicas.len() > 1 && hole.end >= found.log.log_end_offset();
+            let missing = if is_cut_off { Missing::End(hole.clone()) } else { Missing::Hole(hole.clone()) };
+            missing.report(turn, id, &spec.tp, spec.replicas.len());
+        }
+        for txn in found.log.withheld() {
+            Missing::Hole(txn.first..txn.marker).report(turn, id, &spec.tp, spec.replicas.len());
+        }
+        Partition::new(spec, found.incarnation, found.log, high_watermark)
+    }
+
+    /// Deletes a log that belongs to no known partition. False if there is none with this id.
+    pub(crate) fn delete_stray(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, id: LogId) -> bool {
+        let stray = self.strays.remove(&id);
+        stray.map(|stray| delete(replicas, turn, stray.log)).is_some()
+    }
+
+    /// Takes the result of a log's operation. True if the log is that of a replica here.
+    pub(crate) fn log_io_ended(
+        &mut self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
+        (log, incarnation): (LogId, u64),
+        result: &IoResult,
+    ) -> bool {
+        if let Some(stray) = self.strays.get_mut(&log).filter(|stray| stray.incarnation == incarnation) {
+            let outcome = stray.log.io_done(result);
+            replicas.ios.submit_queued(turn, &mut stray.log, incarnation);
+            if let IoOutcome::Failed { error, .. } = outcome {
+                turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
+                replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
+            }
+            return false;
+        }
+        let partition = replicas.partitions.get_mut(&log);
+        let Some(partition) = partition.filter(|partition| partition.incarnation == incarnation) else {
+            // The log has been deleted meanwhile.
+            return false;
+        };
+        let failed_before = partition.log.storage_failed();
+        let end_before = partition.log.log_end_offset();
+        let outcome = partition.log.io_done(result);
+        let end = partition.log.log_end_offset();
+        if end < end_before {
+            partition.log_cut();
+            if partition.leading().is_some() && is_internal(&partition.tp.topic) {
+                let (tp, epoch) = (partition.tp.clone(), partition.leader_epoch);
+                replicas.role_changes.push(RoleChange::CutBack { tp, epoch, end });
+            }
+        }
+        if let IoOutcome::Failed { error, .. } = outcome {
+            // A full storage tells it itself, once.
+            if !failed_before && error != IoError::QuotaExceeded {
+                turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
+            }
+            if replicas.chores.deadline(&Chore::RetryStorage).is_none() {
+                replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
+            }
+        }
+        replicas.ios.submit_log(turn, partition);
+        replicas.touched.insert(log);
+        true
+    }
+
+    /// Takes the result of a deletion. A failed one is tried again.
+    pub(crate) fn deletion_ended(
+        &mut self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
+        log: LogId,
+        result: &IoResult,
+    ) {
+        let IoResult::Failed(error) = result else { return };
+        turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
+        match replicas.partitions.get_mut(&log) {
+            // A reassignment has brought the replica back meanwhile, so deleting the log again would delete the new one.
+            // Nothing of the new one is in storage yet, because operations complete in order.
+            Some(partition) => {
+                partition.log.truncate_fully_and_start_at(Offset::ZERO);
+                partition.log_cut();
+                replicas.touched.insert(log);
+                replicas.ios.submit_log(turn, partition);
+            }
+            None => {
+                self.undeleted.insert(log);
+            }
+        }
+        replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
+    }
+
+    /// Repeats the operations that failed.
+    pub(crate) fn retry(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
+        for log in std::mem::take(&mut self.undeleted) {
+            replicas.ios.submit(turn, IoFor::Deletion(log), IoOp::DeleteLog { log });
+        }
+        let mut failed = false;
+        for stray in self.strays.values_mut().filter(|stray| stray.log.storage_failed()) {
+            failed = true;
+            stray.log.retry_storage();
+            replicas.ios.submit_queued(turn, &mut stray.log, stray.incarnation);
+        }
+        for partition in replicas.partitions.values_mut().filter(|p| p.log.storage_failed()) {
+            failed = true;
+            partition.log.retry_storage();
+            replicas.ios.submit_log(turn, partition);
+        }
+        if failed {
+            replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
+        }
+    }
+}
+
+pub(crate) fn delete(replicas: &mut Replicas, turn: &mut Turn<'_>, mut log: PartitionLog) {
+    log.delete_all();
+    for op in log.take_io() {
+        replicas.ios.submit(turn, IoFor::Deletion(log.id()), op);
+    }
+}

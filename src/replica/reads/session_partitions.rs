@@ -1,0 +1,127 @@
+//! The partitions of a fetch session, and the queue of its busy ones (see `session`).
+
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::Uuid;
+use tabmq_protocol::messages;
+
+use super::fetch_entry::{FetchEntry, Told};
+
+/// How a partition is named in a session. The index comes first, because it is compared fastest.
+pub(crate) type Name = (i32, Uuid, messages::TopicName);
+
+/// Finds a partition without a search, until it is removed.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Slot(usize);
+
+#[derive(Debug, Clone)]
+pub(crate) struct Cached {
+    pub(crate) entry: FetchEntry,
+    /// The round of the fetch that named the partition last. Responses to earlier fetches don't update its state.
+    pub(crate) round: u64,
+    pub(crate) is_busy: bool,
+    /// Its place in the order in which partitions are served.
+    place: u64,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct SessionPartitions {
+    slots: Vec<Option<Cached>>,
+    free: Vec<Slot>,
+    by_name: SortedMap<Name, Slot>,
+    /// By place.
+    busy: SortedMap<u64, Slot>,
+    last_place: u64,
+}
+
+impl SessionPartitions {
+    pub(crate) fn len(&self) -> usize {
+        self.by_name.len()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.by_name.is_empty()
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Cached> {
+        self.slots.iter().flatten()
+    }
+
+    pub(crate) fn slot_of(&self, name: &Name) -> Option<Slot> {
+        self.by_name.get(name).copied()
+    }
+
+    pub(crate) fn get(&self, slot: Slot) -> Option<&Cached> {
+        self.slots.get(slot.0)?.as_ref()
+    }
+
+    pub(crate) fn get_mut(&mut self, slot: Slot) -> Option<&mut Cached> {
+        self.slots.get_mut(slot.0)?.as_mut()
+    }
+
+    /// Adds a partition that the request of this round names, or updates it without changing its place. It is busy then.
+    pub(crate) fn put(&mut self, entry: FetchEntry, round: u64) -> Slot {
+        let name = entry.name();
+        if let Some(slot) = self.slot_of(&name)
+            && let Some(cached) = self.get_mut(slot)
+        {
+            let old = std::mem::replace(&mut cached.entry, entry);
+            cached.entry.log = old.log;
+            // After a change of the leader epoch the fetcher may have lost what it knew.
+            let same = old.leader_epoch == cached.entry.leader_epoch;
+            (cached.entry.told, cached.round) =
+                if same { (old.told, cached.round) } else { (Told::NOTHING, round) };
+            self.wake(slot);
+            return slot;
+        }
+        let slot = self.free.pop().unwrap_or_else(|| {
+            self.slots.push(None);
+            Slot(self.slots.len() - 1)
+        });
+        self.last_place += 1;
+        self.slots[slot.0] = Some(Cached { entry, round, is_busy: false, place: self.last_place });
+        self.by_name.insert(name, slot);
+        self.wake(slot);
+        slot
+    }
+
+    pub(crate) fn remove(&mut self, name: &Name) -> Option<FetchEntry> {
+        let slot = self.by_name.remove(name)?;
+        let cached = self.slots[slot.0].take()?;
+        self.busy.remove(&cached.place);
+        self.free.push(slot);
+        Some(cached.entry)
+    }
+
+    /// Makes a partition busy.
+    pub(crate) fn wake(&mut self, slot: Slot) {
+        if let Some(Some(cached)) = self.slots.get_mut(slot.0)
+            && !std::mem::replace(&mut cached.is_busy, true)
+        {
+            self.busy.insert(cached.place, slot);
+        }
+    }
+
+    pub(crate) fn wake_all(&mut self) {
+        for at in 0..self.slots.len() {
+            self.wake(Slot(at));
+        }
+    }
+
+    /// Gives a partition the last place. It is idle then.
+    pub(crate) fn move_to_back(&mut self, slot: Slot) {
+        if let Some(Some(cached)) = self.slots.get_mut(slot.0) {
+            self.busy.remove(&cached.place);
+            self.last_place += 1;
+            (cached.place, cached.is_busy) = (self.last_place, false);
+        }
+    }
+
+    /// Visits the busy partitions in order. Those for which `keep` is false become idle.
+    pub(crate) fn retain_busy(&mut self, keep: &mut dyn FnMut(Slot, &mut FetchEntry) -> bool) {
+        self.busy.retain(|_, slot| {
+            let Some(cached) = &mut self.slots[slot.0] else { return false };
+            cached.is_busy = keep(*slot, &mut cached.entry);
+            cached.is_busy
+        });
+    }
+}

@@ -1,0 +1,101 @@
+//! The cleaning (compaction) of one log, and the events about its progress.
+
+use tabmq_base::config::{BrokerConfig, TopicConfig};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{Offset, TopicPartition};
+use tabmq_effects::Effects;
+use tabmq_log::{Dirt, PartitionLog};
+
+/// An event is emitted each time the cleaning advances by this much, in thousandths.
+const TOLD_EACH: u32 = 50;
+/// Settings made for Kafka ask for more, which a broker's memory should not have to give.
+const KEYS_BYTES_MAX: i64 = 64 << 20;
+
+/// The most bytes of keys that a cleaning holds.
+pub(crate) fn keys_budget(config: &BrokerConfig) -> usize {
+    config.log_cleaner_dedupe_buffer_size().min(KEYS_BYTES_MAX).unsigned_abs() as usize
+}
+
+/// The cleaning of a log, from its start until the event about its end; `None` otherwise.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Cleaning(Option<UnderWay>);
+
+#[derive(Debug, Clone, Copy)]
+struct UnderWay {
+    /// How dirty the log was at the start.
+    dirt: Dirt,
+    /// The progress in the last event, in thousandths.
+    told: Option<u32>,
+}
+
+/// True if a log with this much dirt should be cleaned.
+pub(crate) fn is_worth(dirt: Dirt, config: &TopicConfig) -> bool {
+    dirt.permille > config.min_cleanable_dirty_permille || dirt.overdue
+}
+
+impl Cleaning {
+    /// Begins to clean `log`. `budget`: maximum size of the map of its keys, in bytes.
+    pub(crate) fn begin(
+        &mut self,
+        now: Instant,
+        log: &mut PartitionLog,
+        high_watermark: Offset,
+        budget: usize,
+        dirt: Dirt,
+    ) {
+        log.begin_cleaning(now, high_watermark, budget);
+        self.0 = log.is_cleaning().then_some(UnderWay { dirt, told: None });
+    }
+
+    /// Follows a cleaning that was begun for lack of space, however clean the log is.
+    pub(crate) fn follow(&mut self, log: &PartitionLog) {
+        let dirt = Dirt { permille: 1000, overdue: true };
+        self.0 = log.is_cleaning().then_some(UnderWay { dirt, told: None });
+    }
+
+    /// Aborts the cleaning if the topic's new configs don't call for it, as Kafka does when `cleanup.policy` changes.
+    pub(crate) fn reconsider(
+        &mut self,
+        tp: &TopicPartition,
+        log: &mut PartitionLog,
+        config: &TopicConfig,
+        fx: &mut Effects,
+    ) {
+        let Some(UnderWay { mut dirt, .. }) = self.0 else { return };
+        dirt.overdue &= log.config().compaction.is_some_and(|rules| rules.max_lag.is_some());
+        if log.config().compaction.is_none() || !is_worth(dirt, config) {
+            log.abort_cleaning();
+            self.tell(tp, log, fx);
+        }
+    }
+
+    /// Emits an event if the cleaning has advanced. True when it has ended.
+    pub(crate) fn tell(&mut self, tp: &TopicPartition, log: &mut PartitionLog, fx: &mut Effects) -> bool {
+        let Some(cleaning) = &mut self.0 else { return false };
+        let TopicPartition { topic, partition } = tp.clone();
+        if let Some(progress) = log.cleaning_progress() {
+            if cleaning.told.is_none_or(|told| progress.permille >= told + TOLD_EACH) {
+                cleaning.told = Some(progress.permille);
+                let (permille, to) = (progress.permille, progress.to);
+                fx.event(ClusterEvent::LogCompacting { topic, partition, permille, to });
+            }
+            return false;
+        }
+        self.0 = None;
+        let Some(cleaned) = log.take_cleaned() else {
+            fx.event(ClusterEvent::LogCompactionStopped { topic, partition, to: log.first_dirty() });
+            return false;
+        };
+        fx.event(ClusterEvent::LogCompacted {
+            topic,
+            partition,
+            from: cleaned.from,
+            to: cleaned.to,
+            bytes_before: cleaned.bytes_before,
+            bytes_after: cleaned.bytes_after,
+            records_removed: cleaned.records_removed,
+        });
+        true
+    }
+}

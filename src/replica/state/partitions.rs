@@ -1,0 +1,57 @@
+//! The replicas on this broker, by log.
+
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{LogId, PartitionIndex};
+
+use super::partition::Partition;
+
+/// Each topic's replicas by their index, under the id of its first log: a request for many partitions needs no search for each.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Partitions(SortedMap<LogId, Vec<Option<Box<Partition>>>>);
+
+/// The key of a log's topic, and its index there. A negative one is beyond the end of any list.
+fn place_of(log: &LogId) -> (LogId, usize) {
+    (LogId { partition: PartitionIndex(0), ..*log }, log.partition.0 as usize)
+}
+
+impl Partitions {
+    pub fn get(&self, log: &LogId) -> Option<&Partition> {
+        let (topic, at) = place_of(log);
+        self.0.get(&topic)?.get(at)?.as_deref()
+    }
+
+    pub fn get_mut(&mut self, log: &LogId) -> Option<&mut Partition> {
+        let (topic, at) = place_of(log);
+        self.0.get_mut(&topic)?.get_mut(at)?.as_deref_mut()
+    }
+
+    pub fn contains_key(&self, log: &LogId) -> bool {
+        self.get(log).is_some()
+    }
+
+    pub fn insert(&mut self, log: LogId, partition: Partition) {
+        let (topic, at) = place_of(&log);
+        let replicas = self.0.entry(topic).or_default();
+        replicas.resize_with(replicas.len().max(at + 1), || None);
+        replicas[at] = Some(Box::new(partition));
+    }
+
+    pub fn remove(&mut self, log: &LogId) -> Option<Partition> {
+        let (topic, at) = place_of(log);
+        let replicas = self.0.get_mut(&topic)?;
+        let removed = replicas.get_mut(at)?.take()?;
+        while replicas.pop_if(|last| last.is_none()).is_some() {}
+        if replicas.is_empty() {
+            self.0.remove(&topic);
+        }
+        Some(*removed)
+    }
+
+    pub fn values(&self) -> impl Iterator<Item = &Partition> {
+        self.0.values().flatten().filter_map(Option::as_deref)
+    }
+
+    pub fn values_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
+        self.0.values_mut().flatten().filter_map(Option::as_deref_mut)
+    }
+}
