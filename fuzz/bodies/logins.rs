@@ -13,19 +13,19 @@ use tabmq::config::{BrokerConfig, Profile};
 use tabmq::event::ClusterEvent;
 use tabmq::protocol::messages::create_topics_request::CreatableTopic;
 use tabmq::protocol::messages::{ApiVersionsRequest, CreateTopicsRequest, MetadataRequest};
-use tabmq::protocol::{ErrorCode, Request, StrBytes, decode_request, encode_request, encode_response};
+use tabmq::protocol::{ErrorCode, Request, StrBytes, encode_request};
 use tabmq::sim::storage::FaultyStorage;
 use tabmq::time::{Duration, Instant};
 use tabmq::types::BrokerId;
+use tabmq_protocol::ApiMessage;
+use tabmq_protocol::any::{self, AnyFrame};
 use tabmq_protocol::login::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,
 };
 use tabmq_protocol::login::{
-    self, AlterUserScramCredentialsRequest, LoginApi, SaslAuthenticateRequest, SaslAuthenticateResponse,
-    SaslHandshakeRequest,
+    AlterUserScramCredentialsRequest, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest,
 };
 use tabmq_sasl::scram::{ITERATIONS_MIN, from_base64, to_base64};
-use tabmq_sasl::server::LoginRequest;
 use tabmq_sasl::users::ConfiguredUsers;
 use tabmq_sasl::{Mechanism, ScramMechanism, Secret};
 
@@ -111,16 +111,12 @@ fn check_before_login(request: &[u8], response: &Bytes, is_bare: bool) {
         SaslHandshakeRequest::KEY | API_VERSIONS => return,
         SaslAuthenticateRequest::KEY => {
             let (_, body): (_, SaslAuthenticateResponse) =
-                login::decode_response(number(2), body).expect("a response can be read");
+                any::decode_response(number(2), body).expect("a response can be read");
             return assert!(body.error_code != 0 || body.auth_bytes.starts_with(b"r="), "no login succeeds");
         }
-        AlterUserScramCredentialsRequest::KEY => LoginRequest::decode(request)
-            .expect("an answered request can be read")
-            .refuse(error, &unexpected("AlterUserScramCredentials")),
         _ => {
-            let read = decode_request(request).expect("an answered request can be read");
-            let refusal = read.body.refuse(read.version, error, &unexpected(&format!("{:?}", read.key)));
-            encode_response(read.version, read.correlation_id, refusal).expect("a refusal can be written")
+            let read = AnyFrame::decode(request).expect("an answered request can be read");
+            read.refuse(error, &unexpected(read.api.name)).expect("a refusal can be written")
         }
     };
     assert_eq!(*response, refusal, "nothing is served before a login");
@@ -152,8 +148,8 @@ fn framed(bytes: &[u8]) -> Vec<u8> {
     [&(bytes.len() as u32).to_be_bytes(), bytes].concat()
 }
 
-fn login_request(version: i16, body: impl LoginApi) -> Vec<u8> {
-    login::encode_request(version, 1, None, body).expect("the request can be written").into()
+fn login_request(version: i16, body: impl ApiMessage) -> Vec<u8> {
+    any::encode_request(version, 1, None, body).expect("the request can be written").into()
 }
 
 fn handshake(version: i16, mechanism: Mechanism) -> Vec<u8> {
@@ -254,7 +250,7 @@ impl Client {
         let response = self.host.responses.last()?.slice(4..);
         let challenge = match self.version {
             Some(version) => {
-                login::decode_response::<SaslAuthenticateResponse>(version, response).ok()?.1.auth_bytes
+                any::decode_response::<SaslAuthenticateResponse>(version, response).ok()?.1.auth_bytes
             }
             None => response,
         };

@@ -4,12 +4,12 @@
 //! with error 35 and the range of ApiVersions alone (KIP-511).
 
 use tabmq_base::config::BrokerConfig;
-use tabmq_base::sorted::{SortedMap, sort_short};
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::Offset;
 use tabmq_controller::{FEATURES, KRAFT_FEATURE, MetadataImage};
 use tabmq_protocol::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
-use tabmq_protocol::{ErrorCode, Refuse, StrBytes, advertised_versions};
+use tabmq_protocol::{Api, ErrorCode, Refuse, StrBytes};
 
 /// The first version in which a client names its software.
 const SOFTWARE_VERSION: i16 = 3;
@@ -46,7 +46,11 @@ fn supported(version: i16, features: &SortedMap<String, i16>, replayed: Offset) 
             .with_max_version_level(*level)
             .with_min_version_level(*level)
     });
-    apis()
+    let keys = Api::advertised().map(|Api { key, versions: (min, max), .. }| {
+        ApiVersion::default().with_api_key(key).with_min_version(min).with_max_version(max)
+    });
+    ApiVersionsResponse::default()
+        .with_api_keys(keys.collect())
         .with_supported_features(supported.collect())
         .with_finalized_features_epoch(replayed.0 - 1)
         .with_finalized_features(finalized.collect())
@@ -80,17 +84,4 @@ fn names_software(request: &ApiVersionsRequest, version: i16) -> bool {
     };
     version < SOFTWARE_VERSION
         || (valid(&request.client_software_name) && valid(&request.client_software_version))
-}
-
-fn apis() -> ApiVersionsResponse {
-    let listed = advertised_versions().into_iter().map(|(key, min, max)| (key as i16, min, max));
-    let of_logins = tabmq_sasl::server::APIS.map(|(key, _, newest)| (key, 0, newest));
-    let mut keys: Vec<_> = listed
-        .chain(of_logins)
-        .map(|(key, min, max)| {
-            ApiVersion::default().with_api_key(key).with_min_version(min).with_max_version(max)
-        })
-        .collect();
-    sort_short(&mut keys, |a, b| a.api_key < b.api_key);
-    ApiVersionsResponse::default().with_api_keys(keys)
 }

@@ -23,12 +23,11 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_controller::ANONYMOUS;
 use tabmq_effects::{Asker, Lane, PeerError, PeerRequest, PeerResult, Reply, RequestId};
+use tabmq_protocol::any::{AnyFrame, encode_for_client};
 use tabmq_protocol::frame::{FrameError, FrameReader};
 use tabmq_protocol::{
-    ApiKey, DecodeError, RequestFrame, StrBytes, decode_request, decode_response, encode_request,
-    encode_response, newest_version,
+    ApiKey, DecodeError, StrBytes, decode_response, encode_request, encode_response, newest_version,
 };
-use tabmq_sasl::server::LoginRequest;
 
 use super::api_versions;
 use super::endpoints::{Endpoints, Reached};
@@ -78,16 +77,6 @@ pub struct Place {
     /// Unique over all connections. If a peer closes its connection and opens another, a late reply to a request of the
     /// first one matches no request of the second.
     pub number: u64,
-}
-
-/// A request to serve.
-// It is never stored, and a box would cost each request an allocation.
-#[allow(clippy::large_enum_variant)]
-pub enum Incoming {
-    /// One of the API table.
-    Listed(RequestFrame),
-    /// A client's frame with the key of an API in `tabmq_protocol::login`.
-    Login(Bytes),
 }
 
 /// A client's request that is being served.
@@ -351,7 +340,7 @@ impl Connections {
 
     /// The next request that may be served. A request that can't be decoded closes its client's connection;
     /// `pop_refusal` says why.
-    pub fn next_request(&mut self) -> Option<(Place, Incoming)> {
+    pub fn next_request(&mut self) -> Option<(Place, AnyFrame)> {
         while let Some(&conn) = self.ready.front() {
             match self.next_frame(conn) {
                 Some(Ok(frame)) => {
@@ -387,7 +376,7 @@ impl Connections {
         Some(Ok(frame))
     }
 
-    fn request(&mut self, conn: Conn, frame: Bytes) -> Option<(Place, Incoming)> {
+    fn request(&mut self, conn: Conn, frame: Bytes) -> Option<(Place, AnyFrame)> {
         if is(ApiKey::Fetch, &frame) && self.inbound.get(&conn)?.is_closed {
             return None;
         }
@@ -401,19 +390,15 @@ impl Connections {
             correlation_id,
             reply: None,
         };
-        if matches!(conn, Conn::Client(_)) && LoginRequest::is_in(&frame) {
-            let number = self.wait_for_reply(conn, waiting(0, 0))?;
-            return Some((Place { conn, number }, Incoming::Login(frame)));
-        }
-        match decode_request(frame) {
+        match AnyFrame::decode(frame) {
             Ok(request) => {
                 let waiting = Waiting {
-                    is_produce: request.key == ApiKey::Produce,
+                    is_produce: request.api.key == ApiKey::Produce as i16,
                     client_id: request.client_id.clone(),
                     ..waiting(request.version, request.correlation_id)
                 };
                 let number = self.wait_for_reply(conn, waiting)?;
-                Some((Place { conn, number }, Incoming::Listed(request)))
+                Some((Place { conn, number }, request))
             }
             Err(DecodeError::UnsupportedVersion { key: ApiKey::ApiVersions, correlation_id, .. }) => {
                 // This is the only response in a version that the client did not ask for: v0 with the ranges, so that
@@ -475,12 +460,6 @@ impl Connections {
         self.flush(place.conn);
     }
 
-    /// Answers an `Incoming::Login`. It is the only request of its connection that is being served, so the order holds.
-    pub fn reply_frame(&mut self, place: Place, frame: Bytes) {
-        self.send_frame(place.conn, frame);
-        self.reply(place, Reply::None);
-    }
-
     /// Sends a frame, which begins with its length, to a client.
     pub fn send_frame(&mut self, conn: Conn, frame: Bytes) {
         if let Some(inbound) = self.inbound.get_mut(&conn).filter(|inbound| !inbound.is_closed) {
@@ -503,7 +482,8 @@ impl Connections {
                     if let Some(reached) = &inbound.reached {
                         self.endpoints.readdress(&mut response, reached);
                     }
-                    match encode_response(waiting.version, waiting.correlation_id, response) {
+                    let encode = if let Conn::Client(_) = conn { encode_for_client } else { encode_response };
+                    match encode(waiting.version, waiting.correlation_id, response) {
                         Ok(bytes) => {
                             inbound.untaken += bytes.len();
                             self.outputs.push_back(ConnOutput::Send(conn, bytes));

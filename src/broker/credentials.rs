@@ -1,30 +1,27 @@
 //! DescribeUserScramCredentials 0 and AlterUserScramCredentials 0 (KIP-554).
 //!
-//! AlterUserScramCredentials is not in the API table, so it always reaches the controller as the bytes in an Envelope, even
-//! if this broker is the controller. Its response waits until all active brokers have replayed the change. A client can
-//! therefore log in at any broker as soon as it has the response.
+//! The response to a change waits until all active brokers have replayed it. A client can therefore log in at any broker as
+//! soon as it has the response.
 
 use std::collections::VecDeque;
-
-use bytes::Bytes;
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, Offset};
 use tabmq_controller::{CredentialRecord, MetadataImage};
 use tabmq_effects::{Reply, ReplyToken};
+use tabmq_protocol::any::enveloped;
+use tabmq_protocol::login::AlterUserScramCredentialsRequest;
 use tabmq_protocol::messages::describe_user_scram_credentials_response::{
     CredentialInfo, DescribeUserScramCredentialsResult,
 };
 use tabmq_protocol::messages::{
     DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse, EnvelopeResponse,
 };
-use tabmq_protocol::{ErrorCode, Response, Serve};
+use tabmq_protocol::{ErrorCode, Serve};
 use tabmq_sasl::ScramMechanism;
-use tabmq_sasl::server::{LoginBody, LoginRequest};
 
-use super::connections::Place;
-use super::{Asked, Broker, Origin, forward};
+use super::{Asked, Broker, Origin};
 
 /// The longest wait for a broker that is active but does not report its progress, such as a paused one.
 const PROPAGATION_WAIT_MAX: Duration = Duration::from_secs(2);
@@ -82,51 +79,16 @@ impl Broker {
         self.settle(now);
         self.has_current_metadata() && self.image.credentials().is_empty()
     }
+}
 
-    /// Sends a client's AlterUserScramCredentials, whose bytes are `frame`, to the controller.
-    pub(super) fn forward_credentials(
-        &mut self,
-        now: Instant,
-        place: Place,
-        request: &LoginRequest,
-        frame: Bytes,
-    ) {
-        let late = request.refuse(ErrorCode::RequestTimedOut, forward::TIMED_OUT);
-        let user = self.connections.user(place.conn);
-        let envelope = forward::envelope_of(frame, &user);
-        let asked =
-            Asked { now, token: self.token(Origin::Credentials { place, late }), version: 0, client: None };
-        self.forwarder.accept(asked, user, envelope.into(), now + self.config.request_timeout());
-    }
-
-    /// Passes the response in the controller's envelope to the client, or else `late`.
-    pub(super) fn credentials_answered(&mut self, place: Place, reply: Reply, late: Bytes) {
-        let frame = match reply {
-            Reply::Response(Response::Envelope(EnvelopeResponse {
-                error_code: 0,
-                response_data: Some(data),
-            })) => [&(data.len() as u32).to_be_bytes(), &data[..]].concat().into(),
-            _ => late,
-        };
-        self.connections.reply_frame(place, frame);
-    }
-
-    /// Lets the active controller decide on the request in the envelope of `outer`.
-    pub(super) fn decide_credentials(&mut self, now: Instant, outer: ReplyToken, request: &LoginRequest) {
-        let refusal =
-            |error: ErrorCode| Response::from(EnvelopeResponse::default().with_error_code(error.code()));
-        let LoginBody::AlterCredentials(body) = &request.body else {
-            return self.fx.reply(outer, refusal(ErrorCode::InvalidRequest));
-        };
-        if !self.control.is_active() {
-            return self.fx.reply(outer, refusal(ErrorCode::NotController));
-        }
-        let (records, response) = self.control.controller.alter_credentials(body, &self.logins.users);
-        let response =
-            EnvelopeResponse::default().with_response_data(Some(request.respond(response).slice(4..)));
+impl Serve<AlterUserScramCredentialsRequest, Asked, ()> for Broker {
+    fn serve(&mut self, request: AlterUserScramCredentialsRequest, asked: Asked) {
+        let Asked { now, token: outer, version, .. } = asked;
+        let (records, response) = self.control.controller.alter_credentials(&request, &self.logins.users);
+        let try_again = EnvelopeResponse::default().with_error_code(ErrorCode::NotController.code());
         let end = Offset(self.quorum.log_end_offset().0 + records.len() as i64);
         let token = if records.is_empty() { outer } else { self.token(Origin::Propagating { outer, end }) };
-        let reply = Some((token, response.into(), refusal(ErrorCode::NotController)));
+        let reply = Some((token, enveloped(version, response.into()), try_again.into()));
         self.append(now, records.iter().map(CredentialRecord::encode), reply, Vec::new());
     }
 }

@@ -1,4 +1,4 @@
-//! Passes each request to the part that serves it according to the API table.
+//! Passes each request to the part that serves it according to the API tables.
 
 use bytes::Bytes;
 
@@ -8,13 +8,13 @@ use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, TopicName};
 use tabmq_controller::{ANONYMOUS, GROUP_VERSION, SHARE_VERSION};
 use tabmq_coordinator::ClientInfo;
 use tabmq_effects::{Call, Reply, ReplyToken, Turn};
+use tabmq_protocol::any::AnyFrame;
+use tabmq_protocol::any::AnyRequest::{self, Added, Frozen};
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
 use tabmq_protocol::messages::{ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest};
 use tabmq_protocol::{
-    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, RequestFrame, Serve, StrBytes,
-    caller_of, decode_request,
+    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, Serve, StrBytes, added, caller_of,
 };
-use tabmq_sasl::server::LoginRequest;
 
 use super::connections::Conn;
 use super::quotas::fetch_bytes_max;
@@ -25,24 +25,22 @@ const SAFE_DOWNGRADE: i8 = 2;
 
 impl Broker {
     /// Serves a request that came in on the connection `from`.
-    pub(super) fn serve(&mut self, now: Instant, token: ReplyToken, from: Conn, request: RequestFrame) {
-        let RequestFrame { version, client_id, body, .. } = request;
-        match from {
-            Conn::Peer { .. } => self.serve_peer(now, token, version, body),
-            Conn::Client(_) if caller_of(body.key()) == Caller::Peer => {
-                self.fx.replies.push_back((token, Reply::Close(ErrorCode::InvalidRequest)));
-            }
-            Conn::Client(_) => {
+    pub(super) fn serve(&mut self, now: Instant, token: ReplyToken, from: Conn, request: AnyFrame) {
+        let AnyFrame { api, version, client_id, body, .. } = request;
+        match (from, body) {
+            (Conn::Peer { .. }, Frozen(body)) => self.serve_peer(now, token, version, body),
+            (Conn::Client(_), body) if api.caller != Caller::Peer => {
                 let client = ClientInfo {
                     client_id: client_id.map(|id| id.to_string()).unwrap_or_default(),
                     host: self.connections.host(from).to_owned(),
                 };
                 self.quotas.serves(&self.image, || (self.connections.user(from), client.client_id.clone()));
-                if let (Some(senders), Request::Produce(request)) = (&mut self.senders, &body) {
+                if let (Some(senders), Frozen(Request::Produce(request))) = (&mut self.senders, &body) {
                     senders.request(&self.image, token, &client.client_id, request);
                 }
                 self.serve_client(Asked { now, token, version, client: Some(client) }, body);
             }
+            _ => self.fx.replies.push_back((token, Reply::Close(ErrorCode::InvalidRequest))),
         }
     }
 
@@ -71,16 +69,20 @@ impl Broker {
         if let Request::OffsetForLeaderEpoch(question) = &body {
             return self.fx.reply(token, self.replicas.log_ends(question));
         }
-        self.serve_here(Asked { now, token, version, client: None }, body);
+        self.serve_here(Asked { now, token, version, client: None }, Frozen(body));
     }
 
-    fn serve_client(&mut self, asked: Asked, mut body: Request) {
-        if let Some(reply) =
-            self.refuse_hidden(&asked, &mut body).or_else(|| self.fault_for(&asked, &mut body))
-        {
+    fn serve_client(&mut self, asked: Asked, mut body: AnyRequest) {
+        let reply = match &mut body {
+            Frozen(body) => self.refuse_hidden(&asked, body).or_else(|| self.fault_for(&asked, body)),
+            Added(body) => self.faults.for_added(&asked, body),
+        };
+        if let Some(reply) = reply {
             return self.fx.replies.push_back((asked.token, reply));
         }
-        if let Err(message) = repeats::check(&body) {
+        if let Frozen(body) = &body
+            && let Err(message) = repeats::check(body)
+        {
             return self
                 .fx
                 .reply(asked.token, body.refuse(asked.version, ErrorCode::InvalidRequest, &message));
@@ -92,8 +94,15 @@ impl Broker {
     }
 
     /// Passes a request to the part of this broker that serves it.
-    fn serve_here(&mut self, asked: Asked, body: Request) {
+    fn serve_here(&mut self, asked: Asked, body: AnyRequest) {
         let &Asked { now, token, version, .. } = &asked;
+        let body = match body {
+            Frozen(body) => body,
+            Added(body) => match body.for_part() {
+                added::PartRequest::Broker(request) => return request.serve_by(self, asked),
+                added::PartRequest::Controller(request) => return request.serve_by(self, asked),
+            },
+        };
         match body.for_part() {
             PartRequest::Broker(request) => request.serve_by(self, asked),
             PartRequest::Replicas(request) => {
@@ -167,11 +176,14 @@ impl Broker {
     }
 
     /// Serves a client's request that needs the active controller. If that is another broker, the request is forwarded.
-    pub(super) fn serve_by_controller(&mut self, asked: Asked, body: Request) {
-        if self.control.is_active() {
-            return self.serve_here(asked, newest(body));
-        }
-        let timeout = body.timeout_ms().and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis);
+    pub(super) fn serve_by_controller(&mut self, asked: Asked, body: AnyRequest) {
+        let timeout_ms = match &body {
+            Frozen(_) if self.control.is_active() => return self.serve_here(asked, newest(body)),
+            Frozen(body) => body.timeout_ms(),
+            // The controller forwards these to itself, so that they are sent again if it loses its leadership.
+            Added(body) => body.timeout_ms(),
+        };
+        let timeout = timeout_ms.and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis);
         let longest = self.config.request_timeout();
         let deadline = asked.now + timeout.unwrap_or(longest).min(longest);
         let user = self.user_of(asked.token);
@@ -180,10 +192,7 @@ impl Broker {
 
     fn open_envelope(&mut self, now: Instant, outer: ReplyToken, envelope: &EnvelopeRequest) {
         let version = 0;
-        if let Some(request) = LoginRequest::decode(envelope.request_data.clone()) {
-            return self.decide_credentials(now, outer, &request);
-        }
-        let Ok(inner) = decode_request(Bytes::from(envelope.request_data.to_vec())) else {
+        let Ok(inner) = AnyFrame::decode(Bytes::from(envelope.request_data.to_vec())) else {
             return self.fx.reply(outer, envelope.refuse(version, ErrorCode::InvalidRequest, ""));
         };
         if !is_for_controller(&inner.body) {
@@ -203,29 +212,34 @@ impl Broker {
 }
 
 /// Moves the fields of older versions to where the newest version has them.
-fn newest(body: Request) -> Request {
+fn newest(body: AnyRequest) -> AnyRequest {
     match body {
-        Request::DeleteTopics(mut delete) => {
+        Frozen(Request::DeleteTopics(mut delete)) => {
             let named = std::mem::take(&mut delete.topic_names);
             let states = named.into_iter().map(|name| DeleteTopicState::default().with_name(Some(name)));
             delete.topics.extend(states);
-            delete.into()
+            Frozen(delete.into())
         }
-        Request::UpdateFeatures(mut update) => {
+        Frozen(Request::UpdateFeatures(mut update)) => {
             for asked in &mut update.feature_updates {
                 if std::mem::take(&mut asked.allow_downgrade) {
                     asked.upgrade_type = SAFE_DOWNGRADE;
                 }
             }
-            update.into()
+            Frozen(update.into())
         }
         other => other,
     }
 }
 
 /// True for a client's requests that only the active controller can serve.
-fn is_for_controller(request: &Request) -> bool {
-    caller_of(request.key()) == Caller::Client && matches!(request.part(), Part::Controller | Part::Quorum)
+fn is_for_controller(request: &AnyRequest) -> bool {
+    match request {
+        Frozen(it) => {
+            caller_of(it.key()) == Caller::Client && matches!(it.part(), Part::Controller | Part::Quorum)
+        }
+        Added(it) => it.part() == added::Part::Controller,
+    }
 }
 
 impl Serve<ApiVersionsRequest, Asked, ()> for Broker {

@@ -11,11 +11,10 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_controller::ANONYMOUS;
 use tabmq_effects::{Asker, Lane, PeerResult, Reply, RequestId, Turn};
+use tabmq_protocol::any::AnyRequest;
 use tabmq_protocol::compact::{Reader, Writer};
 use tabmq_protocol::messages::{EnvelopeRequest, EnvelopeResponse};
-use tabmq_protocol::{
-    ErrorCode, Request, Response, StrBytes, decode_response, encode_request, encode_response,
-};
+use tabmq_protocol::{ErrorCode, Response, StrBytes, decode_response, encode_response};
 
 use super::Asked;
 
@@ -23,7 +22,7 @@ use super::Asked;
 const RETRY: Duration = Duration::from_millis(50);
 
 /// The message of REQUEST_TIMED_OUT.
-pub const TIMED_OUT: &str = "The controller did not answer in time.";
+const TIMED_OUT: &str = "The controller did not answer in time.";
 
 /// Requests on their way to the controller. It has no `Debug`, because they may contain keys.
 #[derive(Clone, Default)]
@@ -37,16 +36,15 @@ pub struct Forwarder {
 struct Forwarded {
     asked: Asked,
     user: StrBytes,
-    body: Request,
+    body: AnyRequest,
     deadline: Instant,
     /// When to try next; `None` while an attempt is under way.
     retry_at: Option<Instant>,
 }
 
 impl Forwarder {
-    /// Forwards a request. The client gets a response by `deadline` at the latest. An Envelope is sent as it is, and
-    /// its reply is an Envelope too.
-    pub(super) fn accept(&mut self, asked: Asked, user: StrBytes, body: Request, deadline: Instant) {
+    /// Forwards a request. The client gets a response by `deadline` at the latest.
+    pub(super) fn accept(&mut self, asked: Asked, user: StrBytes, body: AnyRequest, deadline: Instant) {
         self.next += 1;
         let retry_at = Some(asked.now);
         let forwarded = Forwarded { asked, user, body, deadline, retry_at };
@@ -104,22 +102,14 @@ impl Forwarder {
 
 /// The request in its own version and with the client's id and user: the controller needs them for the client's quota.
 fn envelope(Forwarded { asked, user, body, .. }: &Forwarded) -> EnvelopeRequest {
-    if let Request::Envelope(envelope) = body {
-        return envelope.clone();
-    }
     let client_id = asked.client.as_ref().map(|client| client.client_id.as_str());
-    let bytes = match encode_request(asked.version, 0, client_id, body.clone()) {
+    let bytes = match body.clone().encode(asked.version, 0, client_id) {
         Ok(bytes) => bytes,
         Err(error) => panic!("a request that was read can't be written: {error}"),
     };
-    envelope_of(bytes.slice(4..), user)
-}
-
-/// Wraps a request frame without its length. A user that has logged in is named in Kafka's `DefaultPrincipalData`: the
-/// version 0, the type, the name, and whether it has used a delegation token.
-pub fn envelope_of(frame: Bytes, user: &str) -> EnvelopeRequest {
+    // Kafka's `DefaultPrincipalData`: the version 0, the type, the name, and whether it has used a delegation token.
     let mut principal = Writer::default();
-    if user != ANONYMOUS {
+    if user.as_str() != ANONYMOUS {
         principal.i16(0);
         principal.string("User");
         principal.string(user);
@@ -127,21 +117,24 @@ pub fn envelope_of(frame: Bytes, user: &str) -> EnvelopeRequest {
         principal.no_tags();
     }
     EnvelopeRequest::default()
-        .with_request_data(frame)
+        .with_request_data(bytes.slice(4..))
         .with_request_principal(Some(principal.finish().into()))
         .with_client_host_address(Bytes::from_static(&[127, 0, 0, 1]))
 }
 
-/// The user that `envelope_of` has named.
+/// The user that `envelope` has named.
 pub fn user_of(envelope: &EnvelopeRequest) -> StrBytes {
     let mut principal = Reader::new(envelope.request_principal.as_deref().unwrap_or_default());
     let name = principal.i16().and_then(|_| principal.string()).and_then(|_| principal.string());
     name.map_or(ANONYMOUS.into(), StrBytes::from)
 }
 
-/// Wraps the controller's response in an Envelope response.
+/// Wraps the controller's response in an Envelope response, unless it is one already.
 pub fn wrap(reply: Reply, version: i16, correlation_id: i32) -> Reply {
-    let Reply::Response(response) = reply else { return reply };
+    let response = match reply {
+        Reply::Response(response) if !matches!(response, Response::Envelope(_)) => response,
+        other => return other,
+    };
     let envelope = match encode_response(version, correlation_id, response) {
         Ok(bytes) => EnvelopeResponse::default().with_response_data(Some(bytes.slice(4..))),
         Err(_) => EnvelopeResponse::default().with_error_code(ErrorCode::UnknownServerError.code()),
@@ -150,14 +143,12 @@ pub fn wrap(reply: Reply, version: i16, correlation_id: i32) -> Reply {
 }
 
 /// The response in the envelope, or `None` if the request must be sent again.
-fn answer(asked: &Asked, body: &Request, result: PeerResult) -> Option<Response> {
+fn answer(asked: &Asked, body: &AnyRequest, result: PeerResult) -> Option<Response> {
     let Ok(Response::Envelope(envelope)) = result else { return None };
     if envelope.error_code != 0 {
         return None;
     }
-    if let Request::Envelope(_) = body {
-        return Some(envelope.into());
-    }
+    let AnyRequest::Frozen(body) = body else { return Some(envelope.into()) };
     let bytes = envelope.response_data?;
     decode_response(body.key(), asked.version, bytes).ok().map(|(_, response)| response)
 }

@@ -69,7 +69,7 @@ use tabmq_replica::{ReplicaManager, Space};
 use tabmq_share::Shares;
 
 use additions::Additions;
-use connections::{ConnOutput, Connections, Incoming, Place, is_poll};
+use connections::{ConnOutput, Connections, Place, is_poll};
 use control::ControlPlane;
 use coordinators::Coordinators;
 use faults::Faults;
@@ -188,8 +188,6 @@ enum Origin {
     Conn(Place),
     /// The forwarded request in the envelope of `outer`.
     Envelope { outer: ReplyToken, version: i16, correlation_id: i32, user: StrBytes },
-    /// A client's AlterUserScramCredentials. The reply is an envelope; if that has no response, the client gets `late`.
-    Credentials { place: Place, late: Bytes },
     /// The envelope of `outer`, once all brokers have replayed the metadata log up to `end`.
     Propagating { outer: ReplyToken, end: Offset },
     /// This broker itself: it sent the request to its own address.
@@ -529,13 +527,10 @@ impl Broker {
     fn serve_waiting(&mut self, now: Instant) -> bool {
         let mut served = false;
         while let Some((place, request)) = self.connections.next_request() {
-            match request {
-                Incoming::Listed(request) => {
-                    let token = self.token(Origin::Conn(place));
-                    self.metrics.request(now, token, request.key);
-                    self.serve(now, token, place.conn, request);
-                }
-                Incoming::Login(frame) => self.serve_login_api(now, place, frame),
+            if !self.begins_offered_login(now, place, &request) {
+                let token = self.token(Origin::Conn(place));
+                self.metrics.request(now, token, request.api.key);
+                self.serve(now, token, place.conn, request);
             }
             served = true;
         }
@@ -609,7 +604,6 @@ impl Broker {
         }
         match self.origins.remove(&token) {
             Some(Origin::Conn(place)) => self.connections.reply(place, reply),
-            Some(Origin::Credentials { place, late }) => self.credentials_answered(place, reply, late),
             Some(Origin::Propagating { outer, end }) if self.control.is_active() => {
                 self.control.propagation.hold(now, end, outer, reply)
             }

@@ -11,12 +11,15 @@ use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, sort_short};
 use tabmq_base::time::{Duration, Instant, Timers, earliest};
 use tabmq_effects::Reply;
-use tabmq_protocol::ErrorCode;
-use tabmq_sasl::server::{Context, Login, LoginBody, LoginRequest, Need, Nonce, Step};
+use tabmq_protocol::any::{AnyFrame, enveloped};
+use tabmq_protocol::login::{SaslAuthenticateRequest, SaslHandshakeRequest};
+use tabmq_protocol::{ApiMessage, ErrorCode, Refuse, Serve};
+use tabmq_sasl::server::{Context, Login, Need, Nonce, Step};
 use tabmq_sasl::users::ConfiguredUsers;
 
 use super::connections::{Conn, Place};
-use super::{Broker, api_versions};
+use super::faults::{self, Fault};
+use super::{Asked, Broker, api_versions};
 
 /// The time from a connection's start to the end of its login.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -50,6 +53,8 @@ enum State {
     Waits(Need),
     /// The client must take its responses first.
     Blocked,
+    /// An injected fault holds this step back until the deadline.
+    Delayed(Step),
     /// The last frame is sent at the deadline.
     Refused {
         frame: Option<Bytes>,
@@ -156,6 +161,11 @@ impl Broker {
             }
         }
         while let Some(conn) = self.logins.deadlines.pop_due(now) {
+            if let Some(Pending { state: State::Delayed(_), .. }) = self.logins.pending.get(&conn) {
+                self.logins.deadlines.set(conn, now + LOGIN_TIMEOUT);
+                self.advance_login(now, conn);
+                continue;
+            }
             let reason = match self.logins.pending.remove(&conn).map(|pending| pending.state) {
                 Some(State::Refused { frame, reason }) => {
                     frame.into_iter().for_each(|frame| self.connections.send_frame(conn, frame));
@@ -170,24 +180,19 @@ impl Broker {
         }
     }
 
-    /// Serves a request of `tabmq_sasl::server::APIS` on a connection that needs no login, or has one.
-    pub(super) fn serve_login_api(&mut self, now: Instant, place: Place, frame: Bytes) {
-        let Some(request) = LoginRequest::decode(frame.clone()) else {
-            return self.connections.reply(place, Reply::Close(ErrorCode::InvalidRequest));
-        };
-        if let LoginBody::AlterCredentials(_) = request.body {
-            return self.forward_credentials(now, place, &request, frame);
-        }
-        if let (LoginBody::Handshake(_), Some(nonce)) =
-            (&request.body, self.logins.offered.remove(&place.conn))
+    /// True if the request is the handshake of an offered login, which then answers it.
+    pub(super) fn begins_offered_login(&mut self, now: Instant, place: Place, request: &AnyFrame) -> bool {
+        let AnyFrame { api, version, correlation_id, client_id, body, .. } = request;
+        if api.key == SaslHandshakeRequest::KEY
+            && let Some(nonce) = self.logins.offered.remove(&place.conn)
+            && let Ok(frame) = body.clone().encode(*version, *correlation_id, client_id.as_deref())
         {
             self.connections.reply(place, Reply::None);
             self.require_login(now, place.conn, nonce);
-            let length = (frame.len() as u32).to_be_bytes();
-            return self.login_received(now, place.conn, &[&length[..], &frame[..]].concat());
+            self.login_received(now, place.conn, &frame);
+            return true;
         }
-        let message = "SaslAuthenticate request received after successful authentication";
-        self.connections.reply_frame(place, request.refuse(ErrorCode::IllegalSaslState, message));
+        false
     }
 
     /// False after a start or a pause, when the image may still have a credential that was changed since.
@@ -206,7 +211,24 @@ impl Broker {
             },
         };
         pending.state = loop {
-            match pending.login.next(&context) {
+            let (request, mut step) = match std::mem::replace(&mut pending.state, State::Blocked) {
+                State::Delayed(step) => (None, step),
+                _ => (pending.login.next_request(), pending.login.next(&context)),
+            };
+            // After a wait the login reads the same request again, and a fault must count it once.
+            if let Some(request) = request.filter(|_| !matches!(step, Step::Wait(_))) {
+                let refused = |frame| Step::Refused { frame, reason: "an injected fault ended the login" };
+                match self.faults.take(request.api.key, request.client_id.as_deref().unwrap_or_default()) {
+                    Some(Fault::Error(error)) => step = refused(request.refuse(error, faults::MESSAGE)),
+                    Some(Fault::LostResponse) => step = refused(None),
+                    Some(Fault::Delay(delay)) => {
+                        self.logins.deadlines.set(conn, now + delay);
+                        break State::Delayed(step);
+                    }
+                    None => {}
+                }
+            }
+            match step {
                 Step::Send(frame) => {
                     self.connections.send_frame(conn, frame);
                     if self.connections.has_full_send_buffer(conn) {
@@ -253,5 +275,21 @@ impl Broker {
                 format!("clients that have not logged in are above the limit of {HELD_BYTES_MAX} bytes");
             self.connections.refuse(conn, reason);
         }
+    }
+}
+
+// These reach the dispatch only on a connection that needs no login, or has one.
+impl Serve<SaslHandshakeRequest, Asked, ()> for Broker {
+    fn serve(&mut self, request: SaslHandshakeRequest, Asked { token, version, .. }: Asked) {
+        let response = request.refuse(version, ErrorCode::IllegalSaslState, "");
+        self.fx.reply(token, enveloped(version, response.into()));
+    }
+}
+
+impl Serve<SaslAuthenticateRequest, Asked, ()> for Broker {
+    fn serve(&mut self, request: SaslAuthenticateRequest, Asked { token, version, .. }: Asked) {
+        let message = "SaslAuthenticate request received after successful authentication";
+        let response = request.refuse(version, ErrorCode::IllegalSaslState, message);
+        self.fx.reply(token, enveloped(version, response.into()));
     }
 }

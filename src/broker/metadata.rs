@@ -8,6 +8,7 @@ use tabmq_base::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topi
 use tabmq_controller::{ANONYMOUS, PartitionState, Topic};
 use tabmq_coordinator::{ClientInfo, partition_for};
 use tabmq_effects::ReplyToken;
+use tabmq_protocol::any::AnyRequest;
 use tabmq_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use tabmq_protocol::messages::find_coordinator_response::Coordinator;
 use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
@@ -215,7 +216,7 @@ impl Broker {
         let request = CreateTopicsRequest::default()
             .with_topics(topics)
             .with_timeout_ms(self.config.request_timeout().as_millis() as i32);
-        self.serve_by_controller(Asked { now, token, version, client }, request.into());
+        self.serve_by_controller(Asked { now, token, version, client }, AnyRequest::Frozen(request.into()));
     }
 
     pub(super) fn serve_find_coordinator(

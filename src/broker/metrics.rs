@@ -17,7 +17,7 @@ pub struct Metrics {
     meters: Meters,
     requests: SortedMap<&'static str, RequestStats>,
     /// Requests without a response yet.
-    waiting: SortedMap<ReplyToken, (ApiKey, Instant)>,
+    waiting: SortedMap<ReplyToken, (i16, Instant)>,
 }
 
 /// Totals since the broker's start, although Kafka's names suggest rates. For a rate, divide the difference of two
@@ -110,14 +110,14 @@ impl Metrics {
         self.meters.frames_out_per_sec += 1;
     }
 
-    pub(super) fn request(&mut self, now: Instant, token: ReplyToken, key: ApiKey) {
+    pub(super) fn request(&mut self, now: Instant, token: ReplyToken, key: i16) {
         self.waiting.insert(token, (key, now));
     }
 
     /// Counts the end of a request. A Produce with `acks=0`, which has no response, counts as well.
     pub(super) fn answered(&mut self, now: Instant, token: ReplyToken) {
         let Some((key, since)) = self.waiting.remove(&token) else { return };
-        let stats = self.requests.entry(name(key)).or_default();
+        let stats = self.requests.entry(ApiKey::try_from(key).map_or("Other", name)).or_default();
         let ms = now.since(since).as_millis() as u64;
         stats.count += 1;
         stats.total_time_ms += ms;

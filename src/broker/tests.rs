@@ -2,11 +2,15 @@
 
 use tabmq_base::config::Profile;
 use tabmq_log::io::Recovered;
-use tabmq_protocol::login::{self, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest};
+use tabmq_protocol::login::alter_user_scram_credentials_request::ScramCredentialDeletion;
+use tabmq_protocol::login::{
+    AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, SaslAuthenticateRequest,
+    SaslAuthenticateResponse, SaslHandshakeRequest,
+};
 use tabmq_protocol::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use tabmq_protocol::messages::create_topics_request::CreatableTopic;
 use tabmq_protocol::messages::{AlterClientQuotasRequest, ApiVersionsRequest, CreateTopicsRequest};
-use tabmq_protocol::{Request, encode_request};
+use tabmq_protocol::{ApiMessage, ErrorCode, Request, any, encode_request};
 use tabmq_sasl::Secret;
 use tabmq_sasl::users::ConfiguredUsers;
 
@@ -98,11 +102,11 @@ fn frame(request: impl Into<Request>) -> Bytes {
 }
 
 fn handshake(mechanism: &'static str) -> Bytes {
-    login::encode_request(1, 1, None, SaslHandshakeRequest { mechanism: mechanism.into() }).unwrap()
+    any::encode_request(1, 1, None, SaslHandshakeRequest { mechanism: mechanism.into() }).unwrap()
 }
 
 fn token(text: &str) -> Bytes {
-    login::encode_request(1, 1, None, SaslAuthenticateRequest { auth_bytes: text.to_owned().into() }).unwrap()
+    any::encode_request(1, 1, None, SaslAuthenticateRequest { auth_bytes: text.to_owned().into() }).unwrap()
 }
 
 fn create(name: &'static str) -> Bytes {
@@ -131,6 +135,46 @@ fn a_pipelined_request_is_served_only_after_a_successful_login() {
 }
 
 #[test]
+fn a_fault_hits_a_request_of_a_login_or_of_credentials_once() {
+    use std::cell::Cell;
+    thread_local! {
+        static FAULT: Cell<(i16, Fault)> = const { Cell::new((0, Fault::LostResponse)) };
+        static HITS: Cell<u32> = const { Cell::new(0) };
+    }
+    let rules = FaultRules {
+        pending: |key| Vec::from_iter((FAULT.get().0 == key).then(|| FaultRule::new(0, FAULT.get().1))),
+        claim: |_, _| HITS.replace(HITS.get() + 1) == 0,
+    };
+    let deletions = vec![ScramCredentialDeletion { name: "u2".into(), mechanism: 1 }];
+    let delete = AlterUserScramCredentialsRequest::default().with_deletions(deletions);
+    let frames = [handshake("PLAIN"), token("\0u1\0hush"), any::encode_request(0, 7, None, delete).unwrap()];
+    let keys =
+        [SaslHandshakeRequest::KEY, SaslAuthenticateRequest::KEY, AlterUserScramCredentialsRequest::KEY];
+    let (error, delay) = (ErrorCode::PolicyViolation, Fault::Delay(Duration::from_secs(11)));
+    for (at, key) in keys.into_iter().enumerate() {
+        for (fault, responses) in [(Fault::Error(error), at + 1), (Fault::LostResponse, at), (delay, 3)] {
+            let mut bench = Bench::running();
+            FAULT.set((key, fault));
+            bench.broker.set_fault_rules(rules);
+            bench.open(1);
+            bench.send(1, &frames);
+            bench.run_for(10_500);
+            assert!(fault != delay || bench.responses(1) == at, "the delay outlasts the time for a login");
+            bench.run_for(3000);
+            let is_closed = !bench.closed.is_empty();
+            assert_eq!((bench.responses(1), is_closed, HITS.take()), (responses, responses < 3, 1));
+            let is_changed = fault == delay || (at, fault) == (2, Fault::LostResponse);
+            assert_eq!(bench.broker.image().credentials().is_empty(), !is_changed, "{key} {fault:?}");
+            if let Some(last) = bench.sent.get(&1).and_then(|sent| sent.get(2)) {
+                let (id, body): (_, AlterUserScramCredentialsResponse) =
+                    any::decode_response(0, last.slice(4..)).unwrap();
+                assert_eq!((id, body.results[0].error_code), (7, if is_changed { 0 } else { error.code() }));
+            }
+        }
+    }
+}
+
+#[test]
 fn the_time_for_a_login_runs_while_the_broker_sleeps_but_not_while_it_is_paused() {
     let mut bench = Bench::running();
     bench.broker.set_asleep(bench.now, true);
@@ -155,7 +199,7 @@ fn each_tick_derives_the_keys_of_one_user_and_other_turns_derive_none() {
         bench.open(number);
         bench.send(number, &[handshake("SCRAM-SHA-256"), token(&format!("n,,n=u{user},r=x"))]);
         let challenge = bench.sent.get(&number).unwrap()[1].slice(4..);
-        let (_, challenge) = login::decode_response::<SaslAuthenticateResponse>(1, challenge).unwrap();
+        let (_, challenge) = any::decode_response::<SaslAuthenticateResponse>(1, challenge).unwrap();
         let nonce = str::from_utf8(&challenge.auth_bytes).unwrap().split(',').next().unwrap().to_owned();
         bench.send(number, &[token(&format!("c=biws,{nonce},p=AAAA"))]);
     }

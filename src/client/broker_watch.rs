@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 
 use bytes::{Buf, Bytes};
 
-use tabmq_protocol::login::{LoginApi, SaslHandshakeRequest};
-use tabmq_protocol::{ApiKey, decode_metadata_brokers};
+use tabmq_protocol::login::SaslHandshakeRequest;
+use tabmq_protocol::{ApiKey, ApiMessage, decode_metadata_brokers};
 
 /// The API key and the version of a request.
 const REQUEST_BYTES: usize = 4;

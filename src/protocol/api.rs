@@ -12,9 +12,9 @@
 //! it, and `each` is a hand-written [`Refuse`] that repeats the error for each thing the request names. `FIELD` is the
 //! request's own timeout in ms.
 //!
-//! To add an API: write its fields into `messages/` if they are not there, then its row, and in its handler's file an
-//! implementation of [`Serve`] for the part in whose section the row stands. Without the implementation the crate does
-//! not compile.
+//! There are two tables. The enums of the first are released and can't grow, so a new API goes into [`added`]. Its fields go
+//! into a module like `login`, because `messages` is released too. The broker does not compile until it implements [`Serve`]
+//! for the new request.
 
 use super::codec::{Message, Record};
 use super::messages::*;
@@ -43,15 +43,56 @@ pub trait ApiList {
     const KEYS: &[ApiKey];
 }
 
-const fn is_listed(key: ApiKey, keys: &[ApiKey]) -> bool {
+/// The request or the response of an API in either table.
+pub trait ApiMessage: Message {
+    /// Its API key.
+    const KEY: i16;
+}
+
+/// A row of either table.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+#[allow(missing_docs)]
+pub struct Api {
+    pub key: i16,
+    pub name: &'static str,
+    /// The first and the last that is served.
+    pub versions: (i16, i16),
+    pub caller: Caller,
+}
+
+impl Api {
+    /// `None` if the key is not served.
+    pub fn of(key: i16) -> Option<Self> {
+        row(key).or_else(|| added::row(key))
+    }
+
+    /// The APIs and versions that ApiVersions reports to clients, ascending by key.
+    pub fn advertised() -> impl Iterator<Item = Self> {
+        (0..256).filter_map(Self::of).filter(|api| api.caller != Caller::Peer).map(|api| match api.key {
+            // Kafka advertises Produce from version 0, although it refuses 0 to 2: older versions of
+            // librdkafka derive the broker's features from it.
+            ProduceRequest::KEY => Self { versions: (0, api.versions.1), ..api },
+            _ => api,
+        })
+    }
+}
+
+/// The versions that ApiVersions reports to clients for each [`ApiKey`], ascending by key.
+pub fn advertised_versions() -> Vec<(ApiKey, i16, i16)> {
+    let frozen = |api: Api| Some((api.key.try_into().ok()?, api.versions.0, api.versions.1));
+    Api::advertised().filter_map(frozen).collect()
+}
+
+const fn is_listed(key: i16, keys: &[ApiKey]) -> bool {
     match keys {
         [] => false,
-        [first, rest @ ..] => *first as i16 == key as i16 || is_listed(key, rest),
+        [first, rest @ ..] => *first as i16 == key || is_listed(key, rest),
     }
 }
 
 macro_rules! apis {
-    ($(
+    ($(#![$openness:meta])? $(
         $(#[$part_doc:meta])*
         $part:ident $part_request:ident {
             $($key:literal $name:ident $min:literal ..= $max:literal
@@ -61,6 +102,7 @@ macro_rules! apis {
         /// The APIs served.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[allow(missing_docs)]
+        $(#[$openness])?
         pub enum ApiKey { $($($name = $key,)*)* }
 
         impl TryFrom<i16> for ApiKey {
@@ -77,11 +119,13 @@ macro_rules! apis {
         /// A request body of one of the APIs served.
         #[derive(Debug, Clone, PartialEq)]
         #[allow(missing_docs, clippy::large_enum_variant)]
+        $(#[$openness])?
         pub enum Request { $($($name([<$name Request>]),)*)* }
 
         /// A response body of one of the APIs served.
         #[derive(Debug, Clone, PartialEq)]
         #[allow(missing_docs, clippy::large_enum_variant)]
+        $(#[$openness])?
         pub enum Response { $($($name([<$name Response>]),)*)* }
 
         /// The parts of a broker that serve requests.
@@ -125,24 +169,26 @@ macro_rules! apis {
             impl From<[<$name Request>]> for $part_request {
                 fn from(body: [<$name Request>]) -> Self { $part_request::$name(body) }
             }
+            impl ApiMessage for [<$name Request>] { const KEY: i16 = $key; }
+            impl ApiMessage for [<$name Response>] { const KEY: i16 = $key; }
             apis!(@refuse $shape [<$name Request>] [<$name Response>]);
         )*)*
 
         impl Request {
             /// A request whose fields have their defaults.
-            pub(super) fn blank(key: ApiKey) -> Self {
+            pub(crate) fn blank(key: ApiKey) -> Self {
                 match key { $($(ApiKey::$name => Request::$name([<$name Request>]::default()),)*)* }
             }
 
             /// Its fields, and its first flexible version.
-            pub(super) fn message(&mut self) -> (&mut dyn Record, i16) {
+            pub(crate) fn message(&mut self) -> (&mut dyn Record, i16) {
                 match self { $($(Request::$name(body) => (body, [<$name Request>]::FLEXIBLE),)*)* }
             }
 
             /// Like `message`; `None` if the API is not listed.
-            pub(super) fn listed_message<L: ApiList>(&mut self) -> Option<(&mut dyn Record, i16)> {
+            pub(crate) fn listed_message<L: ApiList>(&mut self) -> Option<(&mut dyn Record, i16)> {
                 match self {
-                    $($(Request::$name(body) if const { is_listed(ApiKey::$name, L::KEYS) } => {
+                    $($(Request::$name(body) if const { is_listed($key, L::KEYS) } => {
                         Some((body, [<$name Request>]::FLEXIBLE))
                     })*)*
                     _ => None,
@@ -177,19 +223,19 @@ macro_rules! apis {
 
         impl Response {
             /// A response whose fields have their defaults.
-            pub(super) fn blank(key: ApiKey) -> Self {
+            pub(crate) fn blank(key: ApiKey) -> Self {
                 match key { $($(ApiKey::$name => Response::$name([<$name Response>]::default()),)*)* }
             }
 
             /// Its fields, and its first flexible version.
-            pub(super) fn message(&mut self) -> (&mut dyn Record, i16) {
+            pub(crate) fn message(&mut self) -> (&mut dyn Record, i16) {
                 match self { $($(Response::$name(body) => (body, [<$name Response>]::FLEXIBLE),)*)* }
             }
 
             /// Like `blank`; `None` if the API is not listed.
-            pub(super) fn listed_blank<L: ApiList>(key: ApiKey) -> Option<Self> {
+            pub(crate) fn listed_blank<L: ApiList>(key: ApiKey) -> Option<Self> {
                 match key {
-                    $($(ApiKey::$name if const { is_listed(ApiKey::$name, L::KEYS) } => {
+                    $($(ApiKey::$name if const { is_listed($key, L::KEYS) } => {
                         Some(Response::$name([<$name Response>]::default()))
                     })*)*
                     _ => None,
@@ -197,9 +243,9 @@ macro_rules! apis {
             }
 
             /// Like `message`; `None` if the API is not listed.
-            pub(super) fn listed_message<L: ApiList>(&mut self) -> Option<(&mut dyn Record, i16)> {
+            pub(crate) fn listed_message<L: ApiList>(&mut self) -> Option<(&mut dyn Record, i16)> {
                 match self {
-                    $($(Response::$name(body) if const { is_listed(ApiKey::$name, L::KEYS) } => {
+                    $($(Response::$name(body) if const { is_listed($key, L::KEYS) } => {
                         Some((body, [<$name Response>]::FLEXIBLE))
                     })*)*
                     _ => None,
@@ -227,19 +273,10 @@ macro_rules! apis {
             match key { $($(ApiKey::$name => apis!(@caller $caller),)*)* }
         }
 
-        /// The versions that ApiVersions reports to clients, ascending by key.
-        pub fn advertised_versions() -> Vec<(ApiKey, i16, i16)> {
-            let mut all = vec![$($((ApiKey::$name, $min, $max),)*)*];
-            all.retain(|(key, ..)| caller_of(*key) != Caller::Peer);
-            for (key, min, _) in &mut all {
-                // Kafka advertises Produce from version 0, although it refuses 0 to 2: older versions of
-                // librdkafka derive the broker's features from it.
-                if *key == ApiKey::Produce {
-                    *min = 0;
-                }
-            }
-            tabmq_base::sorted::sort_short(&mut all, |a, b| (a.0 as i16) < b.0 as i16);
-            all
+        pub(crate) fn row(key: i16) -> Option<Api> {
+            let api = ApiKey::try_from(key).ok()?;
+            let name = match api { $($(ApiKey::$name => stringify!($name),)*)* };
+            Some(Api { key, name, versions: supported_versions(api), caller: caller_of(api) })
         }
     } };
     (@caller client) => { Caller::Client };
@@ -258,6 +295,8 @@ macro_rules! apis {
     (@throttle DeleteShareGroupState $body:ident) => { None };
     (@throttle BeginQuorumEpoch $body:ident) => { None };
     (@throttle EndQuorumEpoch $body:ident) => { None };
+    (@throttle SaslHandshake $body:ident) => { None };
+    (@throttle SaslAuthenticate $body:ident) => { None };
     (@throttle $name:ident $body:ident) => { Some(&mut $body.throttle_time_ms) };
     (@refuse each $request:ident $response:ident) => {};
     (@refuse code $request:ident $response:ident) => {
@@ -392,5 +431,27 @@ apis! {
         52 Vote 0..=2 from peer error code;
         53 BeginQuorumEpoch 0..=1 from peer error code;
         54 EndQuorumEpoch 0..=1 from peer error code;
+    }
+}
+
+/// The table that can grow. `tabmq::` must not export it.
+// `Wire::only` takes no list of these.
+#[allow(dead_code)]
+pub mod added {
+    use super::{Api, ApiList, ApiMessage, Caller, Record, Refuse, Serve, is_listed};
+    use crate::login::*;
+    use crate::{ErrorCode, Message, StrBytes};
+
+    apis! {
+        #![non_exhaustive]
+        /// Any broker.
+        Broker BrokerRequest {
+            17 SaslHandshake 0..=1 from client error code;
+            36 SaslAuthenticate 0..=2 from client error code_and_message;
+        }
+        /// The active controller.
+        Controller ControllerRequest {
+            51 AlterUserScramCredentials 0..=0 from client error each;
+        }
     }
 }

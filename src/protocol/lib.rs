@@ -6,6 +6,7 @@
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
 mod aborted;
+pub mod any;
 mod api;
 pub mod batch;
 pub mod checksum;
@@ -28,9 +29,9 @@ mod wire;
 
 pub use aborted::Aborted;
 pub use api::{
-    ApiKey, ApiList, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part, PartRequest,
-    QuorumRequest, Refuse, ReplicaRequest, Request, Response, Serve, ShareRequest, advertised_versions,
-    caller_of, newest_version, supported_versions,
+    Api, ApiKey, ApiList, ApiMessage, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part,
+    PartRequest, QuorumRequest, Refuse, ReplicaRequest, Request, Response, Serve, ShareRequest, added,
+    advertised_versions, caller_of, newest_version, supported_versions,
 };
 pub use codec::Message;
 pub use error::ErrorCode;

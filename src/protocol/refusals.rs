@@ -1,6 +1,10 @@
 //! Error responses of the APIs that repeat the error for each thing the request names (`error each` in the API table).
 //! They are the same as from Kafka's `getErrorResponse`.
 
+use tabmq_base::sorted::SortedSet;
+
+use super::login::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
+use super::login::{AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse};
 use super::messages::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnTopicResult,
 };
@@ -39,8 +43,7 @@ use super::messages::write_txn_markers_response::{
 };
 use super::messages::*;
 
-use super::api::advertised_versions;
-use super::{ApiKey, ErrorCode, Refuse, StrBytes};
+use super::{Api, ApiMessage, ErrorCode, Refuse, StrBytes};
 
 /// The first version of FindCoordinator for several coordinators at once.
 const FIND_BATCHED: i16 = 4;
@@ -65,13 +68,23 @@ impl Refuse for ApiVersionsRequest {
     /// The response to an unknown version contains only the API ApiVersions, so that the client can choose a supported
     /// version (KIP-511).
     fn refuse(&self, _: i16, error: ErrorCode, _: &str) -> ApiVersionsResponse {
-        let apis = advertised_versions().into_iter();
-        let named =
-            apis.filter(|(key, ..)| *key == ApiKey::ApiVersions && error == ErrorCode::UnsupportedVersion);
-        let named = named.map(|(key, min, max)| {
-            ApiVersion::default().with_api_key(key as i16).with_min_version(min).with_max_version(max)
+        let named = Api::of(Self::KEY).filter(|_| error == ErrorCode::UnsupportedVersion).into_iter();
+        let named = named.map(|Api { key, versions: (min, max), .. }| {
+            ApiVersion::default().with_api_key(key).with_min_version(min).with_max_version(max)
         });
         ApiVersionsResponse::default().with_error_code(error.code()).with_api_keys(named.collect())
+    }
+}
+
+impl Refuse for AlterUserScramCredentialsRequest {
+    type Answer = AlterUserScramCredentialsResponse;
+
+    fn refuse(&self, _: i16, error: ErrorCode, message: &str) -> Self::Answer {
+        let (error_code, error_message, mut seen) = (error.code(), Some(text(message)), SortedSet::new());
+        let refused = AlterUserScramCredentialsResult { error_code, error_message, ..Default::default() };
+        let names = self.deletions.iter().map(|it| &it.name).chain(self.upsertions.iter().map(|it| &it.name));
+        let names = names.filter(|name| seen.insert(name.as_str())).cloned();
+        Self::Answer::default().with_results(names.map(|name| refused.clone().with_user(name)).collect())
     }
 }
 

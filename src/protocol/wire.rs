@@ -70,6 +70,8 @@ pub struct Wire {
     pub decode_response: DecodeResponse,
 }
 
+/// A message, and its first flexible version.
+type Body<'a> = (&'a mut dyn Record, i16);
 type EncodeRequest = fn(i16, i32, Option<&str>, Request) -> Result<Bytes, DecodeError>;
 type DecodeResponse = fn(ApiKey, i16, Bytes) -> Result<(i32, Response), DecodeError>;
 
@@ -83,12 +85,12 @@ impl Wire {
             encode_request: |version, correlation_id, client_id, mut body| {
                 let key = body.key();
                 let message = body.listed_message::<L>().ok_or(unknown(key as i16))?;
-                write_request(key, version, correlation_id, client_id, message)
+                write_request(key as i16, version, correlation_id, client_id, message)
             },
             decode_response: |key, version, frame| {
                 let mut response = Response::listed_blank::<L>(key).ok_or(unknown(key as i16))?;
                 let message = response.listed_message::<L>().ok_or(unknown(key as i16))?;
-                Ok((read_response(key, version, frame, message)?, response))
+                Ok((read_response(key as i16, version, frame, message)?, response))
             },
         }
     }
@@ -103,8 +105,7 @@ impl std::fmt::Debug for Wire {
 
 /// Reads a request frame (without its length prefix).
 pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
-    let mut header = RequestHeader::default();
-    let body = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
+    let (header, body) = read_request_header(frame)?;
     let (version, correlation_id) = (header.request_api_version, header.correlation_id);
     let key = ApiKey::try_from(header.request_api_key).map_err(|()| unknown(header.request_api_key))?;
     let (min, max) = supported_versions(key);
@@ -112,16 +113,14 @@ pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
         return Err(DecodeError::UnsupportedVersion { key, version, correlation_id });
     }
     let mut request = Request::blank(key);
-    let (message, flexible_since) = request.message();
-    let body = after_tags(body, version >= flexible_since)?;
-    Codec::read_request(body, message, version, flexible_since).map_err(malformed)?;
+    read_request_body(version, body, request.message())?;
     Ok(RequestFrame { key, version, correlation_id, client_id: header.client_id, body: request })
 }
 
 /// Reads a response frame (without its length prefix) to a request of `key` and `version`.
 pub fn decode_response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, Response), DecodeError> {
     let mut response = Response::blank(key);
-    Ok((read_response(key, version, frame, response.message())?, response))
+    Ok((read_response(key as i16, version, frame, response.message())?, response))
 }
 
 /// Reads the brokers from the start of a Metadata response (without its length prefix). The topics, which follow them
@@ -148,15 +147,12 @@ pub fn encode_request(
     client_id: Option<&str>,
     mut body: Request,
 ) -> Result<Bytes, DecodeError> {
-    write_request(body.key(), version, correlation_id, client_id, body.message())
+    write_request(body.key() as i16, version, correlation_id, client_id, body.message())
 }
 
 /// Writes a response like `encode_request`.
 pub fn encode_response(version: i16, correlation_id: i32, mut body: Response) -> Result<Bytes, DecodeError> {
-    let mut header = ResponseHeader::default().with_correlation_id(correlation_id);
-    let key = body.key();
-    let (message, flexible_since) = body.message();
-    write_frame(&mut header, message, version, flexible_since, response_header_since(key, flexible_since))
+    write_response(body.key() as i16, version, correlation_id, body.message())
 }
 
 /// Writes a number and then a message: a version and a value, or a type and a key, of an internal topic's record.
@@ -179,8 +175,8 @@ pub fn decode_numbered<M: Message>(mut bytes: Bytes, newest: i16) -> Option<M> {
 
 /// The first version whose response header has tagged fields. That of ApiVersions never has, because the client does not
 /// know yet which versions the broker supports (KIP-511).
-fn response_header_since(key: ApiKey, flexible_since: i16) -> i16 {
-    if key == ApiKey::ApiVersions { i16::MAX } else { flexible_since }
+fn response_header_since(key: i16, flexible_since: i16) -> i16 {
+    if key == ApiKey::ApiVersions as i16 { i16::MAX } else { flexible_since }
 }
 
 pub(super) fn unknown(key: i16) -> DecodeError {
@@ -192,16 +188,32 @@ pub(super) fn malformed(reason: &'static str) -> DecodeError {
 }
 
 /// Skips the header's tagged fields, if it has any.
-pub(super) fn after_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
+fn after_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
     if has_tags { Codec::read(bytes, &mut NoFields, 0, 0).map_err(malformed) } else { Ok(bytes) }
 }
 
+/// Also returns the rest of the frame.
+pub(super) fn read_request_header(frame: Bytes) -> Result<(RequestHeader, Bytes), DecodeError> {
+    let mut header = RequestHeader::default();
+    let rest = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
+    Ok((header, rest))
+}
+
+pub(super) fn read_request_body(
+    version: i16,
+    rest: Bytes,
+    (message, flexible_since): Body<'_>,
+) -> Result<(), DecodeError> {
+    let body = after_tags(rest, version >= flexible_since)?;
+    Codec::read_request(body, message, version, flexible_since).map(drop).map_err(malformed)
+}
+
 /// Returns the correlation id.
-fn read_response(
-    key: ApiKey,
+pub(super) fn read_response(
+    key: i16,
     version: i16,
     frame: Bytes,
-    (message, flexible_since): (&mut dyn Record, i16),
+    (message, flexible_since): Body<'_>,
 ) -> Result<i32, DecodeError> {
     let mut header = ResponseHeader::default();
     let body = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
@@ -210,22 +222,32 @@ fn read_response(
     Ok(header.correlation_id)
 }
 
-fn write_request(
-    key: ApiKey,
+pub(super) fn write_request(
+    key: i16,
     version: i16,
     correlation_id: i32,
     client_id: Option<&str>,
-    (message, flexible_since): (&mut dyn Record, i16),
+    (message, flexible_since): Body<'_>,
 ) -> Result<Bytes, DecodeError> {
     let mut header = RequestHeader::default()
-        .with_request_api_key(key as i16)
+        .with_request_api_key(key)
         .with_request_api_version(version)
         .with_correlation_id(correlation_id)
         .with_client_id(client_id.map(|id| StrBytes::from_string(id.to_owned())));
     write_frame(&mut header, message, version, flexible_since, flexible_since)
 }
 
-pub(super) fn write_frame(
+pub(super) fn write_response(
+    key: i16,
+    version: i16,
+    correlation_id: i32,
+    (message, flexible_since): Body<'_>,
+) -> Result<Bytes, DecodeError> {
+    let mut header = ResponseHeader::default().with_correlation_id(correlation_id);
+    write_frame(&mut header, message, version, flexible_since, response_header_since(key, flexible_since))
+}
+
+fn write_frame(
     header: &mut dyn Record,
     body: &mut dyn Record,
     version: i16,

@@ -6,9 +6,9 @@ use std::path::Path;
 use tabmq::config::{
     BrokerConfig, ConfigEntry, Kind, Profile, Source, client_metrics_entries, group_entries, topic_entries,
 };
-use tabmq::protocol::{ApiKey, Caller, caller_of, supported_versions};
 use tabmq::sorted::SortedMap;
 use tabmq::types::BrokerId;
+use tabmq_protocol::{Api, Caller};
 
 /// A page is written by hand up to this line.
 const MARK: &str = "<!-- Generated from here on: UPDATE_DOCS=1 cargo test --test native docs:: -->\n";
@@ -20,26 +20,18 @@ const DESCRIBED_IF_SET: [&str; 2] =
 #[test]
 fn the_page_of_kafka_apis_has_the_api_table() {
     let keys = || 0..=i16::from(u8::MAX);
-    // The name, the oldest and the newest version, and the callers.
-    let facts = |key: i16| match ApiKey::try_from(key) {
-        Ok(api) => Some((format!("{api:?}"), supported_versions(api), caller_of(api))),
-        Err(()) => {
-            let (_, name, newest) = tabmq_sasl::server::APIS.into_iter().find(|api| api.0 == key)?;
-            Some((name.to_owned(), (0, newest), Caller::Client))
-        }
-    };
     let served = keys().filter_map(|key| {
-        let (name, (first, last), caller) = facts(key)?;
+        let Api { name, versions: (first, last), caller, .. } = Api::of(key)?;
         let versions = if first == last { first.to_string() } else { format!("{first} to {last}") };
         let callers = match caller {
             Caller::Client => "clients",
             Caller::Peer => "brokers",
             Caller::Any => "clients and brokers",
         };
-        Some(vec![key.to_string(), name, versions, callers.to_owned()])
+        Some(vec![key.to_string(), name.to_owned(), versions, callers.to_owned()])
     });
     let others = keys()
-        .filter(|key| facts(*key).is_none())
+        .filter(|key| Api::of(*key).is_none())
         .filter_map(|key| kafka_protocol::messages::ApiKey::try_from(key).ok())
         .map(|key| vec![(key as i16).to_string(), format!("{key:?}")]);
     let sections = [

@@ -14,15 +14,16 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, TopicId, TopicName, Uuid};
 use tabmq_effects::{Reply, ReplyToken};
+use tabmq_protocol::any::enveloped;
 use tabmq_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use tabmq_protocol::messages::{FetchRequest, FetchResponse};
-use tabmq_protocol::{ApiKey, ErrorCode, Request, StrBytes};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, StrBytes, added};
 
 pub use requests::FaultFilters;
 pub use rule::{Fault, FaultHit, FaultRule, FaultRules};
 
 use super::{Asked, Broker};
-use responses::MESSAGE;
+pub(super) use responses::MESSAGE;
 use target::{Failure, Target, Topic};
 
 /// How a broker asks its host for faults, if they concern only whole requests.
@@ -58,6 +59,22 @@ pub(super) struct Faults {
 }
 
 impl Faults {
+    /// Takes the oldest fault for a request that names no topic and no group.
+    pub fn take(&self, key: i16, client_id: &str) -> Option<Fault> {
+        let Source::Rules(host) = self.source? else { return None };
+        let hits =
+            |rule: &&FaultRule| !rule.has_filter() && (host.claim)(rule, &FaultHit::new(client_id, None));
+        host.pending_for(key, client_id).iter().find(hits).map(|rule| rule.fault)
+    }
+
+    /// Like `Broker::fault_for`.
+    pub fn for_added(&mut self, asked: &Asked, body: &added::Request) -> Option<Reply> {
+        let fault = self.take(body.key() as i16, &asked.client.as_ref()?.client_id)?;
+        self.served.insert(asked.token, Injected { failures: Vec::new(), rest: Some(fault) });
+        let Fault::Error(error) = fault else { return None };
+        Some(Reply::Response(enveloped(asked.version, body.refuse(asked.version, error, MESSAGE))))
+    }
+
     /// What becomes of a reply now. `None` while it is delayed.
     pub fn pass(&mut self, now: Instant, token: ReplyToken, mut reply: Reply) -> Option<Reply> {
         let Some(Injected { failures, rest }) = self.served.remove(&token) else { return Some(reply) };
@@ -124,8 +141,7 @@ impl Broker {
                 Injected { failures: Vec::new(), rest: (source.take)(api, client_id, topics) }
             }
             Source::Rules(host) => {
-                let mut rules = (host.pending)(api);
-                rules.retain(|rule| rule.client_id.as_ref().is_none_or(|id| id == client_id));
+                let rules = host.pending_for(api as i16, client_id);
                 if rules.is_empty() {
                     return None;
                 }

@@ -9,7 +9,7 @@ use tabmq_protocol::{Response, StrBytes};
 use super::target::{Failure, Topic, topic_of};
 
 /// The message of an injected error, in the responses that have one.
-pub(super) const MESSAGE: &str = "An injected fault.";
+pub(crate) const MESSAGE: &str = "An injected fault.";
 
 fn message() -> Option<StrBytes> {
     Some(StrBytes::from_static_str(MESSAGE))

@@ -24,11 +24,11 @@ use std::{fmt, mem};
 use bytes::Bytes;
 
 use tabmq_base::time::{Duration, Instant};
+use tabmq_protocol::any::{decode_response, encode_request};
 use tabmq_protocol::login::{
-    LoginApi, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest, SaslHandshakeResponse,
-    decode_response, encode_request,
+    SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest, SaslHandshakeResponse,
 };
-use tabmq_protocol::{ErrorCode, Message, StrBytes};
+use tabmq_protocol::{ApiMessage, ErrorCode, StrBytes};
 
 use crate::scram::to_base64;
 use crate::{Mechanism, ScramMechanism, Secret};
@@ -330,7 +330,7 @@ impl Login {
         self.state = next;
     }
 
-    fn request(&mut self, body: impl LoginApi) {
+    fn request(&mut self, body: impl ApiMessage) {
         // Only a string of more than 32 kB can't be written, and the only strings are constants.
         let frame = encode_request(VERSION, CORRELATION_ID, Some(""), body).expect("the request is valid");
         self.own_bytes.sent += frame.len();
@@ -344,7 +344,7 @@ impl Login {
     }
 }
 
-fn decode<M: Message>(frame: Bytes) -> Result<M, Event> {
+fn decode<M: ApiMessage>(frame: Bytes) -> Result<M, Event> {
     let (_, response) =
         decode_response(VERSION, frame).map_err(|_| refused("the broker's answer is cut short"))?;
     Ok(response)

@@ -1,7 +1,8 @@
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use tabmq_protocol::login::{decode_body, decode_header, encode_response};
+use tabmq_protocol::added::Request::{SaslAuthenticate, SaslHandshake};
+use tabmq_protocol::any::{AnyFrame, AnyRequest, encode_response};
 
 use super::*;
 
@@ -28,7 +29,7 @@ fn frame(id: i32, body: &[u8]) -> Vec<u8> {
     [&(4 + body.len() as u32).to_be_bytes()[..], &id.to_be_bytes(), body].concat()
 }
 
-fn response(body: impl Message) -> Vec<u8> {
+fn response(body: impl ApiMessage) -> Vec<u8> {
     encode_response(VERSION, CORRELATION_ID, body).unwrap().into()
 }
 
@@ -86,21 +87,27 @@ impl Connection {
     }
 
     /// Takes the login's request, which must be all that the broker has got.
-    fn request<R: LoginApi>(&mut self) -> R {
+    fn request(&mut self) -> AnyRequest {
         let bytes = Bytes::from(mem::take(&mut self.at_broker));
         assert_eq!(bytes[..4], (bytes.len() as u32 - 4).to_be_bytes());
-        let (header, rest) = decode_header(bytes.slice(4..)).unwrap();
-        assert_eq!((header.request_api_key, header.correlation_id), (R::KEY, CORRELATION_ID));
-        decode_body(header.request_api_version, rest).unwrap()
+        let request = AnyFrame::decode(bytes.slice(4..)).unwrap();
+        assert_eq!(request.correlation_id, CORRELATION_ID);
+        request.body
+    }
+
+    fn mechanism(&mut self) -> StrBytes {
+        let AnyRequest::Added(SaslHandshake(body)) = self.request() else { panic!("no handshake") };
+        body.mechanism
     }
 
     fn token(&mut self) -> String {
-        String::from_utf8(self.request::<SaslAuthenticateRequest>().auth_bytes.into()).unwrap()
+        let AnyRequest::Added(SaslAuthenticate(body)) = self.request() else { panic!("no token") };
+        String::from_utf8(body.auth_bytes.into()).unwrap()
     }
 
     /// Plays the broker up to its last response. Returns the client's nonce, and the right signature.
     fn scram_until_signature(&mut self) -> (String, String) {
-        assert_eq!(self.request::<SaslHandshakeRequest>().mechanism.as_str(), "SCRAM-SHA-512");
+        assert_eq!(self.mechanism().as_str(), "SCRAM-SHA-512");
         self.receive(&handshake(0, &[]));
         let first = self.token();
         let nonce = first.strip_prefix("n,,n=alice,r=").unwrap().to_owned();
@@ -135,7 +142,7 @@ fn plain_sends_the_tokens_of_rfc_4616() {
         (plain("Ursel", "Kurt", "xipj3plmq"), "Ursel\0Kurt\0xipj3plmq"),
     ] {
         let mut connection = Connection::new(credentials, 100);
-        assert_eq!(connection.request::<SaslHandshakeRequest>().mechanism.as_str(), "PLAIN");
+        assert_eq!(connection.mechanism().as_str(), "PLAIN");
         connection.receive(&handshake(0, &["PLAIN"]));
         assert_eq!(connection.token(), token);
         assert!(!connection.login.is_finished());
@@ -187,7 +194,7 @@ fn a_session_lasts_a_second_at_least_and_a_refused_renewal_only_closes_the_conne
     assert_eq!(mem::take(&mut connection.at_broker), frame(1, b""));
     connection.now = Instant(1000);
     connection.send(&frame(2, b""));
-    connection.request::<SaslHandshakeRequest>();
+    connection.mechanism();
     connection.receive(&handshake(ErrorCode::IllegalSaslState.code(), &[]));
     assert_eq!((connection.end, connection.at_broker), (Some(Event::Broken), vec![]));
 }
@@ -216,7 +223,7 @@ fn a_refusal_says_why_without_control_characters() {
 #[test]
 fn a_probe_learns_the_mechanisms_and_never_logs_in() {
     let mut probe = Connection::new(Credentials::Probe, 100);
-    assert_eq!(probe.request::<SaslHandshakeRequest>().mechanism.as_str(), "");
+    assert_eq!(probe.mechanism().as_str(), "");
     probe.receive(&handshake(33, &["PLAIN", "SCRAM-SHA-256"]));
     let Some(Event::Refused(refusal)) = probe.end else { panic!("no refusal") };
     assert_eq!(refusal.offered.unwrap(), ["plain", "scram-sha-256"]);

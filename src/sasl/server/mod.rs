@@ -11,23 +11,23 @@
 //! Anything else ends the login with a refusal.
 
 mod exchange;
-mod requests;
 #[cfg(test)]
 mod tests;
 
 use bytes::{Buf, Bytes, BytesMut};
 
+use tabmq_protocol::added::Request::{SaslAuthenticate, SaslHandshake};
+use tabmq_protocol::any::{self, AnyFrame, AnyRequest, REQUEST_BYTES_MAX};
 use tabmq_protocol::login::{SaslAuthenticateResponse, SaslHandshakeResponse};
 use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use tabmq_protocol::{
-    ApiKey, DecodeError, ErrorCode, Refuse, Request, StrBytes, decode_request, encode_response,
+    ApiKey, ApiMessage, DecodeError, ErrorCode, Refuse, Request, StrBytes, decode_request, encode_response,
 };
 
 use crate::Mechanism;
 use crate::users::{Changes, ConfiguredUsers};
 use exchange::{Exchange, Outcome};
 pub use exchange::{Need, Nonce};
-pub use requests::{APIS, LoginBody, LoginRequest, REQUEST_BYTES_MAX};
 
 const MALFORMED: &str = "the client sent a malformed or unexpected request before its login";
 const WRONG_LENGTH: &str =
@@ -46,6 +46,7 @@ pub struct Context<'a> {
 }
 
 /// What the broker must do next. Frames begin with their length.
+#[derive(Clone)]
 pub enum Step {
     /// Call `next` again when this is there.
     Wait(Need),
@@ -102,6 +103,18 @@ impl Login {
         self.unread.len()
     }
 
+    /// The client's next frame, if it is a SaslHandshake or a SaslAuthenticate that is due.
+    pub fn next_request(&self) -> Option<AnyFrame> {
+        let key = match self.state {
+            State::Start { .. } => SaslHandshakeResponse::KEY,
+            State::Exchange { is_bare: false, .. } => SaslAuthenticateResponse::KEY,
+            _ => return None,
+        };
+        let (length, rest) = self.unread.split_first_chunk()?;
+        let frame = rest.get(..u32::from_be_bytes(*length) as usize)?;
+        frame.starts_with(&key.to_be_bytes()).then(|| AnyFrame::decode(Bytes::copy_from_slice(frame)))?.ok()
+    }
+
     /// Handles the client's next frame.
     pub fn next(&mut self, context: &Context<'_>) -> Step {
         let Some(length) = self.unread.first_chunk().map(|length| u32::from_be_bytes(*length) as usize)
@@ -137,7 +150,7 @@ impl Login {
             {
                 self.api_versions(frame, context)
             }
-            State::Start { .. } => self.handshake(&LoginRequest::decode(frame)?),
+            State::Start { .. } => self.handshake(&self.next_request()?),
             State::Exchange { exchange, is_bare: true } => {
                 let outcome = exchange.advance(&frame, context.users, context.changes, &self.nonce);
                 let bare =
@@ -145,21 +158,18 @@ impl Login {
                 Some(step_of(outcome, bare, |_| None))
             }
             State::Exchange { exchange, is_bare: false } => {
-                let Some(request) = LoginRequest::decode(frame.clone()) else { return out_of_turn(frame) };
-                let LoginBody::Authenticate(body) = &request.body else {
-                    return Some(refused(
-                        Some(request.refuse(ErrorCode::IllegalSaslState, &unexpected(request.name))),
-                        MALFORMED,
-                    ));
+                let request = AnyFrame::decode(frame).ok()?;
+                let AnyRequest::Added(SaslAuthenticate(body)) = &request.body else {
+                    return out_of_turn(&request);
                 };
                 let outcome = exchange.advance(&body.auth_bytes, context.users, context.changes, &self.nonce);
                 let respond = |token: String| {
                     let response =
                         SaslAuthenticateResponse::default().with_error_message(Some(StrBytes::default()));
-                    request.respond(response.with_auth_bytes(token.into()))
+                    response_to(&request, response.with_auth_bytes(token.into()))
                 };
                 Some(step_of(outcome, respond, |text| {
-                    Some(request.refuse(ErrorCode::SaslAuthenticationFailed, text))
+                    request.refuse(ErrorCode::SaslAuthenticationFailed, text)
                 }))
             }
             State::Ended => None,
@@ -184,17 +194,22 @@ impl Login {
         encode_response(version, correlation_id, response.into()).ok().map(Step::Send)
     }
 
-    fn handshake(&mut self, request: &LoginRequest) -> Option<Step> {
-        let LoginBody::Handshake(body) = &request.body else { return None };
+    fn handshake(&mut self, request: &AnyFrame) -> Option<Step> {
+        let AnyRequest::Added(SaslHandshake(body)) = &request.body else { return None };
         let names = Mechanism::ALL.map(|mechanism| mechanism.name().into());
         let response = SaslHandshakeResponse::default().with_mechanisms(names.into());
         let Some(mechanism) = Mechanism::from_name(&body.mechanism) else {
             let response = response.with_error_code(ErrorCode::UnsupportedSaslMechanism.code());
-            return Some(refused(Some(request.respond(response)), UNKNOWN_MECHANISM));
+            return Some(refused(Some(response_to(request, response)), UNKNOWN_MECHANISM));
         };
         self.state = State::Exchange { exchange: Exchange::First(mechanism), is_bare: request.version == 0 };
-        Some(Step::Send(request.respond(response)))
+        Some(Step::Send(response_to(request, response)))
     }
+}
+
+fn response_to(request: &AnyFrame, body: impl ApiMessage) -> Bytes {
+    // Encoding fails only for a text above 32 kB, and these responses have only fixed texts.
+    any::encode_response(request.version, request.correlation_id, body).expect("it fits")
 }
 
 fn refused(frame: Option<Bytes>, reason: &'static str) -> Step {
@@ -217,18 +232,12 @@ fn step_of(
     }
 }
 
-/// Refuses a request of the API table that came in place of a token.
-fn out_of_turn(frame: Bytes) -> Option<Step> {
-    let request = decode_request(frame).ok()?;
-    if matches!(&request.body, Request::Produce(produce) if produce.acks == 0) {
+/// Refuses a request that came in place of a token.
+fn out_of_turn(request: &AnyFrame) -> Option<Step> {
+    if matches!(&request.body, AnyRequest::Frozen(Request::Produce(produce)) if produce.acks == 0) {
         return None;
     }
-    let response = request.body.refuse(
-        request.version,
-        ErrorCode::IllegalSaslState,
-        &unexpected(&format!("{:?}", request.key)),
-    );
-    Some(refused(encode_response(request.version, request.correlation_id, response).ok(), MALFORMED))
+    Some(refused(request.refuse(ErrorCode::IllegalSaslState, &unexpected(request.api.name)), MALFORMED))
 }
 
 /// Kafka's text, which has `API_VERSIONS` for `ApiVersions`.

@@ -1,6 +1,7 @@
 //! The bytes of the responses are compared with Kafka's in tests/clients/kafka/logins.
 
-use tabmq_protocol::login::{SaslAuthenticateRequest, SaslHandshakeRequest, decode_response, encode_request};
+use tabmq_protocol::any::{decode_response, encode_request};
+use tabmq_protocol::login::{SaslAuthenticateRequest, SaslHandshakeRequest};
 use tabmq_protocol::messages::MetadataRequest;
 
 use super::*;

@@ -7,7 +7,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use tabmq_base::time::Duration;
 use tabmq_broker::{Fault, FaultFilters, FaultRule, FaultRules};
 use tabmq_protocol::error::wire_name;
-use tabmq_protocol::{ApiKey, Caller, ErrorCode, caller_of};
+use tabmq_protocol::{Api, ApiKey, ErrorCode};
 
 #[wasm_bindgen]
 extern "C" {
@@ -57,7 +57,7 @@ pub fn use_faults(faults: BrokerFaults) {
 
 pub const RULES: FaultRules = FaultRules {
     pending: |api| {
-        let rules = FAULTS.with_borrow(|faults| faults.as_ref()?.pending(api as i16));
+        let rules = FAULTS.with_borrow(|faults| faults.as_ref()?.pending(api));
         rules.iter().flatten().map(rule_of).collect()
     },
     claim: |rule, hit| {
@@ -93,8 +93,7 @@ pub fn fault_can_match(api: i16, group: bool, topic: bool, partition: bool) -> b
 /// The key of a clients' API, such as `Produce`.
 #[wasm_bindgen(js_name = apiKeyNamed)]
 pub fn api_key_named(name: &str) -> Option<i16> {
-    let is_named = |api| caller_of(api) != Caller::Peer && format!("{api:?}") == name;
-    (0..256).find(|key| ApiKey::try_from(*key).is_ok_and(is_named))
+    Api::advertised().find(|api| api.name == name).map(|api| api.key)
 }
 
 /// The code of an error, such as `NOT_ENOUGH_REPLICAS`.

@@ -27,7 +27,7 @@ thread_local! {
 
 const RULES: FaultRules = FaultRules {
     pending: |api| {
-        PENDING.with_borrow(|all| all.iter().filter(|it| it.0 == api).map(|it| it.1.clone()).collect())
+        PENDING.with_borrow(|all| all.iter().filter(|it| it.0 as i16 == api).map(|it| it.1.clone()).collect())
     },
     claim: |rule, _| {
         PENDING.with_borrow_mut(|all| all.retain(|it| it.1.id != rule.id));

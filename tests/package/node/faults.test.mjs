@@ -73,6 +73,18 @@ test('a delayed request is carried out, only for its client, and the response co
   assert.deepEqual(cluster.pendingFaults(), [])
 })
 
+test('a fault refuses a login with the right password, or delays each of its steps', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const brokers = await cluster.listen({ users: { app: 'secret' } })
+  const sasl = { mechanism: 'scram-sha-256', username: 'app', password: 'secret' }
+  cluster.injectFault({ api: 'SaslAuthenticate', clientId: 'refused', error: 'SASL_AUTHENTICATION_FAILED' })
+  await assert.rejects(producerOf(t, brokers, { sasl, clientId: 'refused', ...NO_RETRY }), /An injected fault/)
+  cluster.injectFault({ api: 'SaslHandshake', delayMs: 10 })
+  cluster.injectFault({ api: 'SaslAuthenticate', delayMs: 10, count: 2 })
+  await producerOf(t, brokers, { sasl })
+  assert.deepEqual(cluster.pendingFaults(), [])
+})
+
 test('a fault reaches the fetches of a running session, and a broker that starts later', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {}, topics: ['orders'] })
   const [kafka, got] = [cluster.kafka(), []]
@@ -266,6 +278,7 @@ test('a wrong fault is refused by the name of its option', async (t) => {
     { error: 'REQUEST_TIMED_OUT', delayMs: 5 },
     { topic: 'a b' },
     { topic: 'orders', api: 'JoinGroup' },
+    { topic: 'orders', api: 'AlterUserScramCredentials' },
     { partition: -1 },
     { partition: '0' },
     { partition: 0, topic: 'orders', api: 'Metadata' },

@@ -36,7 +36,7 @@ const LOOK_MS = 2
 const DETAILS_MS = 1000
 
 const OPTIONS = {
-  api: { ...text, want: "the name of a Kafka API, such as 'Produce'" },
+  api: { ...text, want: "the name of a Kafka API that tabmq serves to clients, such as 'Produce'" },
   topic: anything,
   partition: whole(0, INT_MAX),
   groupId: anything,
