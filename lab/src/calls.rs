@@ -92,6 +92,17 @@ enum Call {
     Events {
         from: FactId,
     },
+    Classify {
+        #[serde(with = "hex")]
+        frame: Vec<u8>,
+    },
+    /// Null unless the frame is a Produce.
+    Restamp {
+        #[serde(with = "hex")]
+        frame: Vec<u8>,
+        from: i64,
+        to: i64,
+    },
     Peek {
         broker: Broker,
         #[serde(with = "hex")]
@@ -147,6 +158,10 @@ impl Run {
                         .filter(|fact| matches!(fact.what, What::Event { .. } | What::Process { .. }))
                         .collect::<Vec<_>>()
                 )
+            }
+            Call::Classify { frame } => guests::classify(&frame.into()),
+            Call::Restamp { frame, from, to } => {
+                guests::restamp(&frame.into(), from, to).map(hex::encode).into()
             }
             Call::Peek { broker, frame } => {
                 guests::peek(&self.stage.lab.world, BrokerId(broker.0), frame.into()).map(hex::encode).into()

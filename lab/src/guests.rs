@@ -4,8 +4,11 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use serde_json::{Value, json};
+use tabmq_base::config::INTERNAL_TOPICS;
 use tabmq_base::time::Duration;
 use tabmq_base::types::BrokerId;
+use tabmq_protocol::batch::{batches, move_timestamps};
 use tabmq_protocol::{Request, decode_request, encode_request};
 use tabmq_sim::{ClientConn, Latencies, ToClient, World};
 
@@ -16,6 +19,8 @@ use crate::observed::Observed;
 pub const GUEST: &str = "page";
 /// How far the copy runs for a request that waits for something.
 const PEEK_MAX: Duration = Duration::from_millis(50);
+/// A timestamp this close to the browser's clock was set by the producer, not by a person, in ms.
+const RECENT_MS: u64 = 120_000;
 
 #[derive(Clone, Default)]
 pub struct Guests {
@@ -49,6 +54,50 @@ impl Guests {
             }
         }
     }
+}
+
+/// What the page must know of a request: `Request` in `www/js/source/lab/guests.js`.
+pub fn classify(frame: &Bytes) -> Value {
+    let request = decode_request(body(frame)).ok().map(|request| request.body);
+    json!({
+        "readsIfExist": request.as_ref().and_then(reads_if_exist),
+        "isFetch": matches!(request, Some(Request::Fetch(_))),
+        "hasResponse": !matches!(&request, Some(Request::Produce(produce)) if produce.acks == 0),
+    })
+}
+
+/// The topics that a request creates if they are missing. `None` if it changes anything else.
+fn reads_if_exist(request: &Request) -> Option<Vec<&str>> {
+    use Request::*;
+    let name = format!("{:?}", request.key());
+    match request {
+        Metadata(it) if it.allow_auto_topic_creation => {
+            it.topics.iter().flatten().map(|topic| Some(topic.name.as_ref()?.as_str())).collect()
+        }
+        FindCoordinator(it) => {
+            INTERNAL_TOPICS.iter().find(|topic| topic.keys as i8 == it.key_type).map(|topic| vec![topic.name])
+        }
+        Metadata(_) | Fetch(_) | OffsetFetch(_) | OffsetForLeaderEpoch(_) | ApiVersions(_) => Some(vec![]),
+        _ => (name.starts_with("List") || name.contains("Describe")).then(Vec::new),
+    }
+}
+
+/// Moves the timestamps of a Produce's new records from the browser's clock to the brokers', in ms since the epoch.
+/// Otherwise the brokers would refuse the records, or delete them for their age.
+pub fn restamp(frame: &Bytes, from: i64, to: i64) -> Option<Bytes> {
+    let request = decode_request(body(frame)).ok()?;
+    let Request::Produce(mut produce) = request.body else { return None };
+    let partitions = produce.topic_data.iter_mut().flat_map(|topic| &mut topic.partition_data);
+    for records in partitions.flat_map(|partition| &mut partition.records) {
+        let mut moved = records.to_vec();
+        for (header, range) in batches(records).map_while(Result::ok) {
+            if header.max_timestamp.abs_diff(from) <= RECENT_MS {
+                move_timestamps(&mut moved[range], &header, to);
+            }
+        }
+        *records = moved.into();
+    }
+    encode_request(request.version, request.correlation_id, request.client_id.as_deref(), produce.into()).ok()
 }
 
 /// The response that a broker would give now; `None` if it would give none.

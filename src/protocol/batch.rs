@@ -303,6 +303,13 @@ pub fn set_max_timestamp(batch: &mut [u8], timestamp: i64) {
     renew_crc(batch);
 }
 
+/// Moves all timestamps of a whole batch so that the largest becomes `latest`, and updates its checksum.
+pub fn move_timestamps(batch: &mut [u8], header: &BatchHeader, latest: i64) {
+    let base = header.base_timestamp.wrapping_add(latest.wrapping_sub(header.max_timestamp));
+    put(batch, 27, &base.to_be_bytes());
+    set_max_timestamp(batch, latest);
+}
+
 /// Sets codec, length and checksum of a batch whose records were replaced.
 pub(super) fn set_compression(batch: &mut [u8], header: &BatchHeader, codec: Compression) {
     put(batch, 8, &((batch.len() - LENGTH_STARTS) as i32).to_be_bytes());

@@ -2,7 +2,6 @@
 // by a copy of the world. Any other request becomes a command of the script.
 import { t } from '../../i18n/index.js'
 import { Mistake } from '../../lab/engine.js'
-import { Request } from './requests.js'
 import { pushClock, waitFor } from './waits.js'
 
 /** The copy answers a Fetch at once. A response with nothing new is held back for this long, in ms. */
@@ -26,6 +25,11 @@ const fromHex = (/** @type {string} */ hex) => Uint8Array.from(hex.match(/../g) 
  * @property {number} [conn] its number in the script, from its first command on
  * @property {string} [response] to its last command
  * @property {string} [fetched] the last response to a Fetch
+ */
+
+/**
+ * `frame` is in hex. The request only reads if it has `readsIfExist`, and all those topics exist.
+ * @typedef {{ frame: string, readsIfExist: string[] | null, isFetch: boolean, hasResponse: boolean }} Request
  */
 
 /** Lasts until the clock goes back. */
@@ -88,7 +92,7 @@ export class Guests {
         if (unread.length < size) return
         const frame = unread.subarray(0, size)
         unread = unread.subarray(size)
-        inTurn(() => this.#serve(connection, new Request(frame)))
+        inTurn(() => this.#serve(connection, toHex(frame)))
       }
     }
     return port1
@@ -102,10 +106,11 @@ export class Guests {
     connection.port.close()
   }
 
-  /** @param {Connection} connection @param {Request} request */
-  async #serve(connection, request) {
+  /** @param {Connection} connection @param {string} frame */
+  async #serve(connection, frame) {
     if (!this.#open.has(connection)) return
-    const reads = request.onlyReads((topic) => this.#replay.model.topics.has(topic))
+    /** @type {Request} */ const request = { frame, ...(await this.#session.ask({ classify: { frame } })) }
+    const reads = request.readsIfExist?.every((topic) => this.#replay.model.topics.has(topic))
     const response = await (reads ? this.#peek(connection, request) : this.#command(connection, request))
     if (response) connection.port.postMessage(fromHex(response).buffer)
     else if (request.hasResponse) this.#close(connection)
@@ -115,7 +120,7 @@ export class Guests {
   async #peek(connection, request) {
     const { broker, fetched } = connection
     if (!this.#replay.listens(broker)) return null
-    const response = await this.#session.ask({ peek: { broker, frame: toHex(request.bytes) } })
+    const response = await this.#session.ask({ peek: { broker, frame: request.frame } })
     if (!response || !request.isFetch) return response
     connection.fetched = response.slice(HEADER_DIGITS)
     if (connection.fetched === fetched) await new Promise((resolve) => setTimeout(resolve, FETCH_PAUSE_MS))
@@ -140,13 +145,13 @@ export class Guests {
 
   /** @param {Connection} connection @param {Request} request */
   async #add(connection, request) {
-    if (this.#bytes + request.bytes.length > REQUEST_BYTES_MAX)
+    if (this.#bytes + request.frame.length / 2 > REQUEST_BYTES_MAX)
       throw new Mistake({ place: '', what: t('lab.source.full', { size: { bytes: REQUEST_BYTES_MAX } }) })
     const add = (/** @type {object} */ command) => this.#session.ask({ add: { command } })
     for (const conn of this.#closed.splice(0)) await add({ do: 'hangUp', conn })
     connection.conn ??= ++this.#lastConn
-    request.restamp(this.#replay.now)
-    await add({ do: 'request', conn: connection.conn, broker: connection.broker, frame: toHex(request.bytes) })
-    this.#bytes += request.bytes.length
+    const moved = await this.#session.ask({ restamp: { frame: request.frame, from: Date.now(), to: this.#replay.now } })
+    await add({ do: 'request', conn: connection.conn, broker: connection.broker, frame: moved ?? request.frame })
+    this.#bytes += request.frame.length / 2
   }
 }
