@@ -9,50 +9,34 @@
 //! A copier with a transactional id writes in a transaction, from its first append until `End` or `Commit`, unless
 //! `Init` says otherwise.
 
-use std::collections::VecDeque;
-use std::ops::Range;
+mod append;
+mod read;
 
-use bytes::{Bytes, BytesMut};
+use std::collections::VecDeque;
 
 use tabmq_base::coded;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
-use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, TopicName};
-use tabmq_files::copy::Committed;
-use tabmq_files::{is_producible, rewrite};
-use tabmq_protocol::batch::{
-    BatchError, BatchHeader, batches, set_base_offset, set_leader_epoch, set_producer,
-};
-use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
-use tabmq_protocol::messages::fetch_response::PartitionData;
-use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use tabmq_protocol::messages::{
-    self, FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse, ProduceRequest,
-    ProduceResponse,
-};
-use tabmq_protocol::{Aborted, ErrorCode, Response};
+use tabmq_base::types::TopicName;
+use tabmq_protocol::batch::BatchError;
+use tabmq_protocol::{ErrorCode, Response};
 
-use super::super::net::{Backoff, Lane, Net, Pace, RETRY, Tag};
+use super::super::net::{Backoff, Net, Pace, RETRY, Tag};
 use super::super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError, Outbox,
-    not_before, wire_topic,
+    not_before,
 };
-use super::calls::{BatchCall, BatchReply, Bound, CopierCall, CopierReply, ReadBatches};
+use super::calls::{BatchCall, BatchReply, Bound, CopierCall, CopierReply};
 use super::identity::Identity;
-use super::polls::{FETCH_VERSION_MAX, Polls};
+use super::polls::Polls;
+use append::Append;
+use read::{Read, listed};
 
 /// The size of one fetch, in bytes.
 const FETCH_BYTES: i32 = 1024 * 1024;
-/// How long a fetch may wait for the first byte: the leader may have to read it from storage.
-const FETCH_WAIT: Duration = Duration::from_millis(100);
 const MOMENT: Duration = Duration::from_millis(5);
-/// A broker remembers a producer's last five batches and recognizes duplicates of them.
-const IN_FLIGHT_MAX: usize = 5;
 /// A broker may learn of a new topic late. A topic that is unknown for longer has been deleted.
 const UNKNOWN_TOPIC_WAIT: Duration = Duration::from_secs(10);
-const EARLIEST: i64 = -2;
-const LATEST: i64 = -1;
 const DONE: BatchReply = BatchReply::Basic(CopierReply::Done);
 
 /// See the file's head.
@@ -96,41 +80,6 @@ enum Work {
     /// These wait for `Identity`.
     Init,
     End,
-}
-
-#[derive(Debug)]
-struct Read {
-    /// `None` while the log start offset is looked up.
-    from: Option<Offset>,
-    /// True if a read fails below the log start offset.
-    is_exact: bool,
-    /// The range of `ReadCommitted`.
-    committed: Option<Range<Offset>>,
-    bytes_max: i32,
-    asked: Option<Tag>,
-}
-
-#[derive(Debug)]
-struct Append {
-    batches: Bytes,
-    /// How many bytes of `batches` are already in `sent`.
-    taken: usize,
-    /// Batches that are not acknowledged yet, in order.
-    sent: VecDeque<Sent>,
-    /// 1 until the first batch is acknowledged. A leader lets a new producer begin with any sequence number, so it could
-    /// refuse the first batch and take the second.
-    in_flight_max: usize,
-    /// True after a failure, until every request in flight is answered.
-    recovering: bool,
-    offsets_kept: bool,
-}
-
-#[derive(Debug)]
-struct Sent {
-    bytes: Bytes,
-    base: Offset,
-    tag: Option<Tag>,
-    acked: bool,
 }
 
 impl Client for BatchClient {
@@ -362,112 +311,6 @@ impl BatchClient {
         None
     }
 
-    fn send_list_offsets(
-        &mut self,
-        now: Instant,
-        to: BrokerId,
-        topic: &TopicName,
-        partition: i32,
-        bound: Bound,
-    ) -> Tag {
-        let timestamp = if bound == Bound::LogStart { EARLIEST } else { LATEST };
-        let asked = ListOffsetsPartition::default().with_partition_index(partition).with_timestamp(timestamp);
-        let topic =
-            ListOffsetsTopic::default().with_name(wire_topic(topic.as_str())).with_partitions(vec![asked]);
-        let body = ListOffsetsRequest::default()
-            .with_replica_id(messages::BrokerId(-1))
-            .with_isolation_level((bound == Bound::LastStable).into())
-            .with_topics(vec![topic]);
-        self.net.send(now, to, Lane::Meta, body.into(), 10, self.request_timeout)
-    }
-
-    fn send_fetch(
-        &mut self,
-        now: Instant,
-        to: BrokerId,
-        topic: &TopicName,
-        partition: i32,
-        from: Offset,
-        read: &Read,
-    ) -> Tag {
-        let bytes_max = read.bytes_max;
-        let asked = FetchPartition::default()
-            .with_partition(partition)
-            .with_fetch_offset(from.0)
-            .with_partition_max_bytes(bytes_max);
-        let topic = FetchTopic::default().with_topic(wire_topic(topic.as_str())).with_partitions(vec![asked]);
-        let body = FetchRequest::default()
-            .with_max_wait_ms(FETCH_WAIT.as_millis() as i32)
-            .with_min_bytes(1)
-            .with_isolation_level(read.committed.is_some().into())
-            .with_max_bytes(bytes_max)
-            .with_session_epoch(-1)
-            .with_topics(vec![topic]);
-        self.net.send(now, to, Lane::Fetch, body.into(), FETCH_VERSION_MAX, self.request_timeout)
-    }
-
-    /// Sends the next batches, as many as may be in flight.
-    fn send_batches(&mut self, now: Instant, leader: BrokerId, task: &mut Task) {
-        if self.identity.producer().is_none() {
-            return;
-        }
-        let Work::Append(append) = &mut task.work else { return };
-        if append.recovering {
-            if append.sent.iter().any(|sent| sent.tag.is_some()) {
-                return;
-            }
-            append.recovering = false;
-        }
-        let place = (task.topic.clone(), task.partition);
-        while append.sent.len() < append.in_flight_max {
-            let rest = append.batches.get(append.taken..).unwrap_or_default();
-            let Some(found) = batches(rest).next() else { break };
-            let (header, range) = match found {
-                Ok(found) => found,
-                Err(error) => return task.refuse(now, &error),
-            };
-            append.taken += range.end;
-            let mut batch = append.batches.slice(append.taken - range.len()..append.taken);
-            if !is_producible(&header) {
-                match rewrite(&batch) {
-                    Ok(Some(rewritten)) => {
-                        batch = rewritten.bytes;
-                        append.offsets_kept &= rewritten.offsets_kept;
-                    }
-                    Ok(None) => continue,
-                    Err(error) => return task.refuse(now, &error),
-                }
-            }
-            let records = BatchHeader::parse(&batch).map_or(0, |header| header.record_count);
-            let producer = self.identity.number_batch(&place, header.base_offset, records);
-            let mut copy = BytesMut::from(batch.as_ref());
-            // As in any producer's batch: the leader sets the base offset and the leader epoch.
-            set_base_offset(&mut copy, Offset::ZERO);
-            set_leader_epoch(&mut copy, LeaderEpoch(-1));
-            set_producer(&mut copy, producer, self.identity.transaction().is_some());
-            let bytes = copy.freeze();
-            append.sent.push_back(Sent { bytes, base: header.base_offset, tag: None, acked: false });
-        }
-        for sent in append.sent.iter_mut().filter(|sent| sent.tag.is_none() && !sent.acked) {
-            let data = PartitionProduceData::default()
-                .with_index(task.partition)
-                .with_records(Some(sent.bytes.clone()));
-            let topic = TopicProduceData::default()
-                .with_name(wire_topic(task.topic.as_str()))
-                .with_partition_data(vec![data]);
-            let body = ProduceRequest::default()
-                .with_transactional_id(self.identity.transaction().cloned())
-                .with_acks(-1)
-                .with_timeout_ms(self.request_timeout.as_millis() as i32)
-                .with_topic_data(vec![topic]);
-            // The broker answers within its own timeout; this longer one is for a broker that does not answer at all.
-            let timeout = self.request_timeout + Duration::from_millis(500);
-            let version_max = self.identity.produce_version();
-            let tag = self.net.send(now, leader, Lane::Produce, body.into(), version_max, timeout);
-            sent.tag = Some(tag);
-        }
-    }
-
     fn on_result(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
         if self.polls.on_result(now, &mut self.net, tag, &result) {
             return;
@@ -562,130 +405,6 @@ impl Task {
             }
             Work::Append(append) => append.take_result(tag, self.partition, result),
             Work::Init | Work::End => Ok(Progress::None),
-        }
-    }
-}
-
-impl Read {
-    fn take_result(
-        &mut self,
-        partition: i32,
-        result: Result<Response, NetError>,
-    ) -> Result<Progress, ClientError> {
-        const OUT_OF_RANGE: ErrorCode = ErrorCode::OffsetOutOfRange;
-        self.asked = None;
-        match result.map_err(|error| ClientError::from(&error))? {
-            Response::ListOffsets(body) => {
-                let start = listed(&body, partition)?;
-                if self.committed.as_ref().is_some_and(|wanted| start <= wanted.start) {
-                    return Err(ClientError::protocol(OUT_OF_RANGE, None));
-                }
-                self.from = Some(start);
-                Ok(Progress::None)
-            }
-            Response::Fetch(body) => match fetched(body, partition) {
-                Ok(data) => self.take_batches(data),
-                // The log start offset has moved.
-                Err(error) if error.kind == FailureKind::Protocol(OUT_OF_RANGE) && !self.is_exact => {
-                    self.from = None;
-                    Ok(Progress::None)
-                }
-                Err(error) => Err(error),
-            },
-            _ => Err(ClientError::from(&NetError::Undecodable)),
-        }
-    }
-
-    /// The batches of a response, or a request for more bytes if no batch was complete.
-    fn take_batches(&mut self, data: PartitionData) -> Result<Progress, ClientError> {
-        let (bytes, from) = (data.records.unwrap_or_default(), self.from.unwrap_or(Offset::ZERO));
-        let high_watermark = Offset(data.high_watermark);
-        let first = batches(&bytes).next();
-        if let Some(Range { end, .. }) = self.committed {
-            let aborted = Aborted::new(data.aborted_transactions.unwrap_or_default());
-            let committed = Committed::new(&bytes, from..end, aborted)
-                .map_err(|error| ClientError::protocol(error.code(), Some(&error.to_string())))?;
-            if committed.offsets.end > from || from >= end {
-                return Ok(Progress::Done(BatchReply::Committed(committed)));
-            }
-        } else if first.as_ref().is_some_and(Result::is_ok) || high_watermark <= from {
-            let read = ReadBatches { bytes, from, log_start: Offset(data.log_start_offset), high_watermark };
-            return Ok(Progress::Done(BatchReply::Basic(CopierReply::Read(read))));
-        }
-        if first.is_some() {
-            self.bytes_max = self.bytes_max.saturating_mul(2);
-        }
-        Ok(Progress::None)
-    }
-}
-
-fn listed(body: &ListOffsetsResponse, partition: i32) -> Result<Offset, ClientError> {
-    let mut all = body.topics.iter().flat_map(|topic| &topic.partitions);
-    let data = all.find(|data| data.partition_index == partition);
-    let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
-    match ErrorCode::try_from_code(data.error_code) {
-        None => Ok(Offset(data.offset)),
-        Some(error) => Err(ClientError::protocol(error, None)),
-    }
-}
-
-fn fetched(body: FetchResponse, partition: i32) -> Result<PartitionData, ClientError> {
-    if let Some(error) = ErrorCode::try_from_code(body.error_code) {
-        return Err(ClientError::protocol(error, None));
-    }
-    let mut all = body.responses.into_iter().flat_map(|topic| topic.partitions);
-    let data = all.find(|data| data.partition_index == partition);
-    let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
-    match ErrorCode::try_from_code(data.error_code) {
-        None => Ok(data),
-        Some(error) => Err(ClientError::protocol(error, None)),
-    }
-}
-
-impl Append {
-    fn take_result(
-        &mut self,
-        tag: Tag,
-        partition: i32,
-        result: Result<Response, NetError>,
-    ) -> Result<Progress, ClientError> {
-        let Some(index) = self.sent.iter().position(|sent| sent.tag == Some(tag)) else {
-            return Ok(Progress::None);
-        };
-        let Some(sent) = self.sent.get_mut(index) else { return Ok(Progress::None) };
-        sent.tag = None;
-        match result.map_err(|error| ClientError::from(&error)).and_then(|body| produced(&body, partition)) {
-            Ok(base) => {
-                sent.acked = true;
-                self.in_flight_max = IN_FLIGHT_MAX;
-                self.offsets_kept &= base == Some(sent.base);
-                while self.sent.pop_front_if(|sent| sent.acked).is_some() {}
-                Ok(Progress::Some)
-            }
-            Err(error) => {
-                self.recovering = true;
-                let out_of_order = FailureKind::Protocol(ErrorCode::OutOfOrderSequenceNumber);
-                // An earlier batch was refused or lost, and is sent again first.
-                let follows = error.kind == out_of_order && index > 0;
-                if follows { Ok(Progress::None) } else { Err(error) }
-            }
-        }
-    }
-}
-
-/// The base offset of an acknowledged batch; `None` for a duplicate whose offset the broker has forgotten.
-fn produced(body: &Response, partition: i32) -> Result<Option<Offset>, ClientError> {
-    let Response::Produce(ProduceResponse { responses, .. }) = body else {
-        return Err(ClientError::from(&NetError::Undecodable));
-    };
-    let mut all = responses.iter().flat_map(|topic| &topic.partition_responses);
-    let data = all.find(|data| data.index == partition);
-    let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
-    match ErrorCode::try_from_code(data.error_code) {
-        None => Ok((data.base_offset >= 0).then_some(Offset(data.base_offset))),
-        Some(ErrorCode::DuplicateSequenceNumber) => Ok(None),
-        Some(error) => {
-            Err(ClientError::protocol(error, data.error_message.as_ref().map(|message| message.as_str())))
         }
     }
 }
