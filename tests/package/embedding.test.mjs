@@ -60,7 +60,7 @@ test('slim.js loads migrate and salvage only when one is called', { timeout: 120
     await migrate({ from: globalThis.cluster, to: target })
     await globalThis.cluster.close()
     const { topics } = await salvage({ name: 'embedded' })
-    return [(await target.kafka().admin().fetchTopicOffsets('orders'))[0].high, topics.length]
+    return [(await target.kafka().admin().fetchTopicOffsets('orders'))[0].high, topics]
   }, '/sdk/slim.js')
   assert.deepEqual(found, ['1', 1])
   assert.deepEqual(loaded(), [true, true])
