@@ -198,7 +198,7 @@ impl Mutation {
         Mutation::ReleaseArchives,
         Mutation::RedeliveryNotCounted,
     ];
-    /// The bugs that the fixed seeds miss. Longer runs of the simulator or unit tests find them.
+    /// The bugs that the simulator seldom reaches. Each has its own test, which switches it on and runs in `cargo test`.
     pub const RARE: [Mutation; 9] = [
         Mutation::EligibleAfterUncleanShutdown,
         Mutation::SureWithoutMajority,

@@ -1,5 +1,6 @@
 //! Elections with pre-votes.
 
+use tabmq_base::mutation::{Mutation, switch_on};
 use tabmq_base::time::Duration;
 use tabmq_base::types::BrokerId;
 use tabmq_protocol::Request;
@@ -174,6 +175,13 @@ fn a_leader_that_was_away_is_sure_of_itself_when_a_majority_has_said_so_since() 
         all.arrived.iter().any(fetched) || !all.quorum(leader).is_leader()
     });
     assert!(doubts(&all), "{}", all.roles());
+}
+
+#[test]
+#[should_panic(expected = "assertion failed: doubts(&all)")]
+fn a_leader_that_is_sure_without_a_majority_is_caught() {
+    switch_on(Some(Mutation::SureWithoutMajority));
+    a_leader_that_was_away_is_sure_of_itself_when_a_majority_has_said_so_since();
 }
 
 #[test]

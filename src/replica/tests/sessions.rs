@@ -1,6 +1,7 @@
 //! Fetch sessions (KIP-227): responses contain only changes.
 
 use super::harness::*;
+use tabmq_base::mutation::{Mutation, switch_on};
 use tabmq_base::types::{BrokerId, TopicPartition};
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
@@ -241,6 +242,13 @@ fn a_follower_learns_of_the_high_watermark_soon_even_without_new_records() {
     for id in 1..=3 {
         assert_eq!(offsets(&cluster.status(id, &tp)), (1, 1, 1), "broker {id}");
     }
+}
+
+#[test]
+#[should_panic(expected = "left: (0, 1, 1)")]
+fn a_session_that_forgets_the_high_watermark_is_caught() {
+    switch_on(Some(Mutation::SessionForgetsHighWatermark));
+    a_follower_learns_of_the_high_watermark_soon_even_without_new_records();
 }
 
 #[test]

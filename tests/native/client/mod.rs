@@ -9,6 +9,7 @@ mod many_partitions;
 mod old_kafka;
 mod patience;
 mod producers;
+mod rare_bugs;
 mod refusals;
 mod rig;
 mod shares;

@@ -31,14 +31,14 @@ fn consumer() -> Consumer {
     })
 }
 
-fn start(rig: &mut Rig, consumer: &Handle<Linked<Consumer>>) {
+pub fn start(rig: &mut Rig, consumer: &Handle<Linked<Consumer>>) {
     let topics = vec![TopicName::from(TOPIC)];
     consumer.call(&mut rig.bench.world, ConsumerCall::Subscribe { topics, from_beginning: true });
     consumer.call(&mut rig.bench.world, ConsumerCall::Start);
 }
 
 /// The number of records of the next poll.
-fn poll(rig: &mut Rig, consumer: &Handle<Linked<Consumer>>, wait: Duration) -> usize {
+pub fn poll(rig: &mut Rig, consumer: &Handle<Linked<Consumer>>, wait: Duration) -> usize {
     let polled = rig.answer(consumer, ConsumerCall::Poll { batches_max: 1, wait }, wait + ms(10));
     let Ok(ConsumerReply::Batches(batches)) = polled else { panic!() };
     batches.iter().map(|batch| batch.records.len()).sum()
