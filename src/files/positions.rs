@@ -1,15 +1,12 @@
 //! How far the queues with `x-kafka-topic` have read their topics. A restored topic has another id, and maybe other offsets,
-//! so a snapshot saves these records of the `__queues` topic, and a restore writes them again. `queues/store/record.rs`
-//! defines their format.
+//! so a snapshot saves these records of the `__queues` topic, and a restore writes them again.
 
 use bytes::{Buf, Bytes};
 
 use tabmq_base::types::{Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_journal::record;
 use tabmq_protocol::batch::batches;
-use tabmq_protocol::records::{Record, decode_records};
-
-const KIND: u8 = 8;
-const VERSION: u8 = 2;
+use tabmq_protocol::records::decode_records;
 
 /// A queue's position in one partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,7 +15,7 @@ pub struct QueuePosition {
     pub queue: u64,
     /// The partition.
     pub partition: PartitionIndex,
-    /// The topic and its next offset. `None` for a tombstone, and for a record of version 1, which names no topic.
+    /// The topic and its next offset. `None` for a tombstone. A record of version 1 has the nil id.
     pub next: Option<(TopicId, Offset)>,
 }
 
@@ -27,38 +24,30 @@ impl QueuePosition {
     pub fn all_in(log: &Bytes) -> impl Iterator<Item = Self> {
         let records =
             batches(log).flatten().flat_map(|(_, at)| decode_records(&log.slice(at)).unwrap_or_default());
-        records.filter_map(Self::read)
+        records.filter_map(|record| Self::read(&record.key?, record.value.as_deref()))
     }
 
-    fn read(Record { key, value, .. }: Record) -> Option<Self> {
-        let mut key = key.filter(|key| key.len() == 13 && key[0] == KIND)?.slice(1..);
-        let value = value.filter(|value| value.len() == 25 && value[0] == VERSION);
-        let next = value.map(|value| {
-            let mut value = value.slice(1..);
-            let offset = Offset(value.get_i64());
-            (TopicId(Uuid::from_u128(value.get_u128())), offset)
-        });
-        Some(Self { queue: key.get_u64(), partition: PartitionIndex(key.get_i32()), next })
+    /// `None` for the key of anything else.
+    pub fn read(key: &[u8], value: Option<&[u8]>) -> Option<Self> {
+        let mut key = key.strip_prefix(&[record::POSITION])?;
+        let (queue, partition) = (record::read_id(&mut key).ok()?, PartitionIndex(key.try_get_i32().ok()?));
+        let next = value.and_then(|value| record::read_position(&mut value.get(1..)?).ok());
+        let next = next.map(|(offset, topic)| (TopicId(Uuid::from_u128(topic)), Offset(offset)));
+        key.is_empty().then_some(Self { queue, partition, next })
     }
 
-    /// A position of any version. One of version 1 has the nil id, and belongs to the topic that the queue names.
     pub(crate) fn stored(key: &[u8], value: &[u8]) -> Option<Self> {
-        let mut key = key.strip_prefix(&[KIND]).filter(|key| key.len() == 12)?;
-        let mut value = value.get(1..)?;
-        let (offset, topic) = (value.try_get_i64().ok()?, value.try_get_u128().unwrap_or(0));
-        let next = Some((TopicId(Uuid::from_u128(topic)), Offset(offset)));
-        Some(Self { queue: key.get_u64(), partition: PartitionIndex(key.get_i32()), next })
+        Self::read(key, Some(value)).filter(|position| position.next.is_some())
     }
 
     /// The key of its record.
     pub fn key(&self) -> Vec<u8> {
-        [&[KIND][..], &self.queue.to_be_bytes(), &self.partition.0.to_be_bytes()].concat()
+        record::position_key(self.queue, self.partition.0)
     }
 
     /// The value of its record.
     pub fn value(&self) -> Option<Vec<u8>> {
-        self.next
-            .map(|(topic, offset)| [&[VERSION][..], &offset.0.to_be_bytes(), topic.0.as_bytes()].concat())
+        self.next.map(|(topic, offset)| record::position(offset.0, topic.0.as_u128()))
     }
 }
 
@@ -85,7 +74,9 @@ mod tests {
         ] {
             builder.push(0, key, value, &[]);
         }
+        let old =
+            QueuePosition { next: Some((TopicId(Uuid::nil()), Offset(0x0101_0101_0101_0101))), ..position };
         let gone = QueuePosition { next: None, ..position };
-        assert_eq!(QueuePosition::all_in(&builder.build()).collect::<Vec<_>>(), [position, gone, gone]);
+        assert_eq!(QueuePosition::all_in(&builder.build()).collect::<Vec<_>>(), [position, old, gone]);
     }
 }

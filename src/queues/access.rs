@@ -1,7 +1,8 @@
 //! Users, and what each may do in a virtual host.
 
 use md5::Md5;
-use sha2::{Digest, Sha256, Sha512};
+use sha2::{Sha256, Sha512};
+use tabmq_journal::record::password_hash;
 
 use crate::pattern::Pattern;
 use crate::{Error, ErrorKind, Queues};
@@ -74,9 +75,9 @@ impl User {
 
     /// True if this is the user's password.
     pub fn has_password(&self, password: &[u8]) -> bool {
-        let Some((salt, hash)) = self.password_hash.split_at_checked(SALT_BYTES) else { return false };
+        let Some(salt) = self.password_hash.get(..SALT_BYTES) else { return false };
         if self.algorithm() == MD5.0 {
-            return Md5::digest([salt, password].concat())[..] == *hash;
+            return password_hash::<Md5>(salt, password) == self.password_hash;
         }
         self.hashing.hash(salt, password) == self.password_hash
     }
@@ -120,10 +121,9 @@ impl std::fmt::Debug for PortUsers {
 
 impl Hashing {
     fn hash(self, salt: &[u8], password: &[u8]) -> Vec<u8> {
-        let salted = [salt, password].concat();
         match self {
-            Self::Sha256 => [salt, &Sha256::digest(salted)].concat(),
-            Self::Sha512 => [salt, &Sha512::digest(salted)].concat(),
+            Self::Sha256 => password_hash::<Sha256>(salt, password),
+            Self::Sha512 => password_hash::<Sha512>(salt, password),
         }
     }
 }
@@ -192,7 +192,7 @@ mod tests {
 
     #[test]
     fn a_hash_logs_in_only_with_its_own_algorithm() {
-        let md5 = [&b"salt"[..], &Md5::digest(b"saltsecret")].concat();
+        let md5 = [&b"salt"[..], &<Md5 as sha2::Digest>::digest(b"saltsecret")].concat();
         let [sha256, sha512] = [Hashing::Sha256, Hashing::Sha512].map(|it| it.hash(b"salt", b"secret"));
         for (own, hash) in [(MD5.0, md5), (SHA256.0, sha256), (SHA512.0, sha512)] {
             for algorithm in [None, Some(MD5.0), Some(SHA256.0), Some(SHA512.0), Some("bcrypt")] {

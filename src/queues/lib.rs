@@ -12,7 +12,6 @@ mod arguments;
 #[doc(hidden)]
 pub mod audit;
 mod calls;
-pub mod codec;
 mod dead_letters;
 pub mod death;
 mod entry;
@@ -45,7 +44,6 @@ mod store;
 mod stream_filter;
 mod trace;
 pub mod traffic;
-mod value;
 mod vhost;
 mod view;
 mod warnings;
@@ -58,7 +56,7 @@ pub use exchange_types::EXCHANGE_TYPES;
 pub use export::{Export, Waiting};
 pub use ids::*;
 pub use limits::{Limited, Limits};
-pub use message::{Message, Properties};
+pub use message::Message;
 pub use output::*;
 pub use parameter::Author;
 #[doc(hidden)]
@@ -68,8 +66,5 @@ pub use settings::QueueSettings;
 pub use shovel::ShovelView;
 pub use spec::*;
 pub use state::Queues;
-pub use value::{Table, Value};
+pub use tabmq_journal::{LoadError, Name, Properties, Table, Value, codec};
 pub use view::*;
-
-/// The name of a virtual host, user, exchange, queue or policy.
-pub type Name = std::sync::Arc<str>;

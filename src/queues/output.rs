@@ -91,10 +91,6 @@ pub struct Record {
     pub value: Option<Bytes>,
 }
 
-/// Why the journal can't be loaded: a newer format, or damage.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LoadError(pub String);
-
 /// Where a reader of a topic starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StreamOffset {

@@ -1,28 +1,15 @@
-//! What a salvage must know of the records in `__queues`. `queues/store/record.rs` describes them; that crate is in
-//! another wasm file.
+//! What a salvage must know of the records in `__queues`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bytes::{Buf, Bytes};
-use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
+use bytes::Bytes;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_files::QueuePosition;
+use tabmq_files::journal::FENCE_KEY;
+pub use tabmq_files::journal::TOPIC as QUEUES_TOPIC;
+use tabmq_journal::Table;
+use tabmq_journal::record::{self, CONTENT, ENTRY, EXCHANGE, FORMAT, QUEUE, VHOST};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record};
-
-pub const QUEUES_TOPIC: &str = "__queues";
-
-const VERSION: u8 = 1;
-const VHOST: u8 = 1;
-const EXCHANGE: u8 = 5;
-const QUEUE: u8 = 6;
-const POSITION: u8 = 8;
-const FORMAT: u8 = 9;
-const CONTENT: u8 = 16;
-const ENTRY: u8 = 17;
-const FENCE_KEY: &[u8] = b"\xfffence";
-/// The copy of a definition is a position of queue 0, followed by the definition's key and value.
-const COPY_PREFIX: [u8; 13] = [POSITION, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
-const POSITION_BYTES: usize = 25;
-/// The vhost `/`, after its length.
-const ROOT: &[u8] = b"\x01/";
 
 /// True if these records can only be the queue server's.
 pub fn are_of_queues(records: &[Record]) -> bool {
@@ -43,7 +30,7 @@ pub struct Queues {
     pub positions: BTreeMap<Vec<u8>, (u64, LogId, Offset)>,
     defined: BTreeSet<u64>,
     with_messages: BTreeSet<u64>,
-    /// Names, each after its length.
+    /// The keys of their records.
     vhosts_defined: BTreeSet<Vec<u8>>,
     vhosts_used: BTreeSet<Vec<u8>>,
     timestamp: i64,
@@ -51,24 +38,26 @@ pub struct Queues {
 
 impl Queues {
     pub fn apply(&mut self, record: &Record) {
-        let key = record.key.as_deref().unwrap_or_default();
-        let (key, skipped) = key.strip_prefix(&COPY_PREFIX).map_or((key, 0), |key| (key, POSITION_BYTES));
-        let [kind, key @ ..] = key else { return };
-        let value = record.value.as_deref().and_then(|value| value.get(skipped + 1..));
         self.timestamp = record.timestamp;
-        match (*kind, value) {
-            (VHOST, _) => drop(self.vhosts_defined.insert(key.to_vec())),
-            (EXCHANGE | QUEUE, Some(value)) => {
-                self.defined.extend(id_of(value));
-                let vhost = key.first().and_then(|length| key.get(..=usize::from(*length)));
-                self.vhosts_used.extend(vhost.map(<[u8]>::to_vec));
+        let (mut key, mut value) = (record.key.clone().unwrap_or_default(), record.value.clone());
+        if let Some(original) = record::original_key(&key) {
+            (key, value) = (original, value.as_deref().map(record::original));
+        }
+        if let Some(QueuePosition { queue, partition, next }) = QueuePosition::read(&key, value.as_deref()) {
+            self.positions.remove(&key[..]);
+            let at = next.map(|(topic_id, offset)| (queue, LogId { topic_id, partition }, offset));
+            self.positions.extend(at.map(|at| (key.to_vec(), at)));
+        }
+        // Any version will do, so that a newer queue is not defined twice.
+        match (key.first().copied(), value.filter(|value| !value.is_empty())) {
+            (Some(VHOST), _) => drop(self.vhosts_defined.insert(key.to_vec())),
+            (Some(EXCHANGE | QUEUE), Some(value)) => {
+                if let Ok((vhost, _, id, _)) = record::read_head(&mut key.slice(1..), &mut value.slice(1..)) {
+                    self.defined.insert(id);
+                    self.vhosts_used.insert(record::key(VHOST, &[&vhost]));
+                }
             }
-            (ENTRY, Some(_)) => self.with_messages.extend(id_of(key)),
-            (POSITION, _) => {
-                self.positions.remove(key);
-                self.positions
-                    .extend(value.and_then(|value| position_of(key, value)).map(|at| (key.to_vec(), at)));
-            }
+            (Some(ENTRY), Some(_)) => self.with_messages.extend(record::read_id(&mut &key[1..]).ok()),
             _ => {}
         }
     }
@@ -81,32 +70,15 @@ impl Queues {
     /// A batch that defines the lost queues and vhosts again. The queue server would delete their messages.
     pub fn definitions(&self) -> Option<Bytes> {
         let (mut batch, mut vhosts) = (BatchBuilder::new(BatchOptions::default()), self.vhosts_used.clone());
-        let mut push = |key: &[&[u8]], value: &[&[u8]]| {
-            batch.push(self.timestamp, Some(&key.concat()), Some(&value.concat()), &[]);
-        };
+        let mut push = |key: &[u8], value: &[u8]| batch.push(self.timestamp, Some(key), Some(value), &[]);
         for (id, name) in self.undefined() {
-            // No flags and no arguments.
-            push(
-                &[&[QUEUE], ROOT, &[name.len() as u8], name.as_bytes()],
-                &[&[VERSION], &id.to_be_bytes(), &[0; 5]],
-            );
-            vhosts.insert(ROOT.to_vec());
+            let value = record::queue(id, false, false, false, &Table::default());
+            push(&record::key(QUEUE, &["/", &name]), &value);
+            vhosts.insert(record::key(VHOST, &["/"]));
         }
         for vhost in vhosts.difference(&self.vhosts_defined) {
-            // No description, tags or default queue type.
-            push(&[&[VHOST], vhost], &[&[VERSION], &[0; 9]]);
+            push(vhost, &record::vhost("", &[], None));
         }
         (!batch.is_empty()).then(|| batch.build())
     }
-}
-
-fn id_of(mut bytes: &[u8]) -> Option<u64> {
-    bytes.try_get_u64().ok().filter(|id| *id < 1 << 53)
-}
-
-fn position_of(key: &[u8], mut value: &[u8]) -> Option<(u64, LogId, Offset)> {
-    let partition = PartitionIndex(key.get(8..)?.try_get_i32().ok()?);
-    let offset = Offset(value.try_get_i64().ok()?);
-    let topic_id = TopicId(Uuid::from_u128(value.try_get_u128().ok()?));
-    Some((id_of(key)?, LogId { topic_id, partition }, offset))
 }

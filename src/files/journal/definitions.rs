@@ -1,21 +1,10 @@
 //! What a migration must know of the journal's definitions.
 
 use bytes::{Buf, Bytes};
-use sha2::{Digest, Sha256};
-
-const VHOST: u8 = 1;
-const USER: u8 = 2;
-const PERMISSION: u8 = 3;
-const EXCHANGE: u8 = 5;
-const QUEUE: u8 = 6;
-const POSITION: u8 = 8;
-const FORMAT: u8 = 9;
-const PARAMETER: u8 = 10;
-/// A journal with a newer `format` may refer to offsets in other places.
-const FORMAT_VERSION: u8 = 3;
-/// The copy of a definition is a position of queue 0, followed by the definition's key and value.
-const COPY_PREFIX: [u8; 13] = [POSITION, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
-const POSITION_BYTES: usize = 25;
+use sha2::Sha256;
+use tabmq_journal::codec::{read_long, read_table};
+use tabmq_journal::record::{self, EXCHANGE, FORMAT, PARAMETER, PERMISSION, QUEUE, USER, VHOST};
+use tabmq_journal::{Value, streams};
 
 /// What holds messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,21 +36,26 @@ pub struct Queue {
 
 impl Queue {
     /// `None` for other definitions.
-    pub(super) fn read(whole_key: &Bytes, mut value: Bytes) -> Option<Self> {
-        let mut key = whole_key.clone();
+    pub(super) fn read(mut key: Bytes, mut value: Bytes) -> Option<Self> {
         let kind = key.try_get_u8().ok().filter(|kind| matches!(*kind, EXCHANGE | QUEUE))?;
-        let (vhost, name) = (text(&short(&mut key)?), text(&short(&mut key)?));
-        // After the version and the id come the flags.
-        let (version, id, _) = (value.try_get_u8().ok()?, value.try_get_u64().ok()?, value.try_get_u8());
+        let is_separate = value.try_get_u8().ok()? >= record::SEPARATE_STREAM_VERSION;
+        let (vhost, name, id, _) = record::read_head(&mut key, &mut value).ok()?;
+        let queue = |kind, topic: Option<&str>| Self {
+            id,
+            vhost: (*vhost).into(),
+            name: (*name).into(),
+            kind,
+            topic: topic.map(str::to_owned),
+        };
         if kind == EXCHANGE {
-            return (id != 0).then_some(Self { id, vhost, name, kind: QueueKind::Exchange, topic: None });
+            return (id != 0).then(|| queue(QueueKind::Exchange, None));
         }
-        let arguments = long(&mut value)?;
-        if text_in(arguments.clone(), "x-queue-type").is_some_and(|kind| kind == "stream") {
-            let topic = Some(stream_topic(&vhost, &name, whole_key, version > 1));
-            return Some(Self { id, vhost, name, kind: QueueKind::Stream, topic });
-        }
-        Some(Self { id, vhost, name, kind: QueueKind::Queue, topic: text_in(arguments, "x-kafka-topic") })
+        let arguments = read_table(&mut value).ok()?;
+        let text = |name| arguments.get(name).and_then(Value::as_str);
+        Some(match text("x-queue-type") {
+            Some("stream") => queue(QueueKind::Stream, Some(&streams::topic_of(&vhost, &name, is_separate))),
+            _ => queue(QueueKind::Queue, text("x-kafka-topic")),
+        })
     }
 }
 
@@ -70,105 +64,29 @@ pub(super) fn is_definition(key: &[u8]) -> bool {
     matches!(key, [VHOST..=PARAMETER, ..])
 }
 
-/// The key and the value of the definition, if this is a copy.
-pub(super) fn original(key: &Bytes, value: &Bytes) -> Option<(Bytes, Bytes)> {
-    (key.starts_with(&COPY_PREFIX) && key.len() > COPY_PREFIX.len() && value.len() >= POSITION_BYTES)
-        .then(|| (key.slice(COPY_PREFIX.len()..), value.slice(POSITION_BYTES..)))
-}
-
-/// True for a `format` that this build does not know.
+/// True for a `format` that this build does not know. Such a journal may refer to offsets in other places.
 pub(super) fn is_newer(key: &[u8], value: &[u8]) -> bool {
-    key == [FORMAT] && value.first() > Some(&FORMAT_VERSION)
+    key == [FORMAT] && value.first() > Some(&record::FORMAT_VERSION)
 }
 
 /// True for what a server puts into an empty journal: the format, `/`, and guest with the password guest and all permissions.
-pub(super) fn is_default(key: &[u8], value: &[u8]) -> bool {
-    match key {
-        [FORMAT] => true,
-        [VHOST, 1, b'/'] => value == b"\x01\0\0\0\x14Default virtual host\0\0\0\0\0",
-        [PERMISSION, names @ ..] => {
-            names == b"\x01/\x05guest" && value == b"\x01\0\0\0\x02.*\0\0\0\x02.*\0\0\0\x02.*"
-        }
-        [USER, name @ ..] if name == b"\x05guest" => {
-            let hash = value.strip_prefix(b"\x01\0\0\0\0\x24");
-            let hash = hash.and_then(|rest| rest.strip_suffix(b"\0\0\0\x01\0\0\0\x0dadministrator"));
-            let parts = hash.and_then(|hash| hash.split_at_checked(4));
-            parts.is_some_and(|(salt, hash)| *Sha256::digest([salt, b"guest"].concat()) == *hash)
-        }
-        _ => false,
-    }
+pub(super) fn is_default(key: &[u8], value: &Bytes) -> bool {
+    let is = |kind, names: &[&str], default: Vec<u8>| key == record::key(kind, names) && *value == default;
+    // A user's salt follows the version and the hashing.
+    let stored = read_long(&mut value.slice(value.len().min(2)..)).unwrap_or_default();
+    let hash = record::password_hash::<Sha256>(stored.get(..4).unwrap_or_default(), b"guest");
+    key == [FORMAT]
+        || is(VHOST, &["/"], record::vhost("Default virtual host", &[], None))
+        || is(PERMISSION, &["/", "guest"], record::permission([".*"; 3]))
+        || is(USER, &["guest"], record::user(false, &hash, &["administrator".into()]))
 }
 
 /// The virtual host and the name, if this is a shovel that begins to read a stream at a numbered offset.
-pub(super) fn shovel_with_offset(key: &Bytes, value: &Bytes) -> Option<(String, String)> {
-    let mut key = key.slice(key.starts_with(&[PARAMETER]).then_some(1)?..);
-    let (vhost, component, name) = (short(&mut key)?, short(&mut key)?, short(&mut key)?);
-    let mut value = value.slice(value.len().min(1)..);
-    // The author and the queue come first.
-    let mut table = short(&mut value).and(short(&mut value)).and(long(&mut value))?;
-    for name in ["", "src-consumer-args"] {
-        table = field(table, name).filter(|(letter, _)| *letter == b'F')?.1;
-    }
-    let (letter, _) = field(table, "x-stream-offset")?;
-    (component == "shovel" && b"bBsuIilL".contains(&letter)).then(|| (text(&vhost), text(&name)))
-}
-
-/// As `topic_of` in `queues/calls/streams.rs`.
-fn stream_topic(vhost: &str, name: &str, key: &[u8], is_separate: bool) -> String {
-    let is_plain = (1..=249).contains(&name.len())
-        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
-        && !matches!(name, "." | "..")
-        && !name.starts_with("__")
-        && !name.starts_with("amq.");
-    if vhost == "/" && is_plain && !is_separate {
-        return name.to_owned();
-    }
-    let [vhost, name] = [vhost, name].map(|text| -> String {
-        text.chars()
-            .take(100)
-            .map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '-' })
-            .collect()
-    });
-    format!("amq.stream.{vhost}.{name}.{:016x}", (&Sha256::digest(key)[..]).get_u64())
-}
-
-fn text_in(table: Bytes, name: &str) -> Option<String> {
-    field(table, name).filter(|(letter, _)| *letter == b'S').map(|(_, value)| text(&value))
-}
-
-/// The type and the bytes of a field in a table of AMQP.
-fn field(mut table: Bytes, wanted: &str) -> Option<(u8, Bytes)> {
-    loop {
-        let (name, letter) = (short(&mut table)?, table.try_get_u8().ok()?);
-        let value = match letter {
-            b'V' => Bytes::new(),
-            b't' | b'b' | b'B' => take(&mut table, 1)?,
-            b's' | b'u' => take(&mut table, 2)?,
-            b'I' | b'i' | b'f' => take(&mut table, 4)?,
-            b'D' => take(&mut table, 5)?,
-            b'l' | b'L' | b'd' | b'T' => take(&mut table, 8)?,
-            _ => long(&mut table)?,
-        };
-        if name == wanted {
-            return Some((letter, value));
-        }
-    }
-}
-
-fn short(from: &mut Bytes) -> Option<Bytes> {
-    let length = from.try_get_u8().ok()?;
-    take(from, length.into())
-}
-
-fn long(from: &mut Bytes) -> Option<Bytes> {
-    let length = from.try_get_u32().ok()?;
-    take(from, length as usize)
-}
-
-fn take(from: &mut Bytes, length: usize) -> Option<Bytes> {
-    (length <= from.len()).then(|| from.split_to(length))
-}
-
-fn text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
+pub(super) fn shovel_with_offset(mut key: Bytes, mut value: Bytes) -> Option<(String, String)> {
+    let (Ok(PARAMETER), Ok(_version)) = (key.try_get_u8(), value.try_get_u8()) else { return None };
+    let ([vhost, component, name], _, value) = record::read_parameter(&mut key, &mut value).ok()?;
+    let Value::Table(shovel) = value else { return None };
+    let Value::Table(arguments) = shovel.get("src-consumer-args")? else { return None };
+    arguments.get("x-stream-offset")?.as_integer()?;
+    (&*component == "shovel").then(|| ((*vhost).into(), (*name).into()))
 }

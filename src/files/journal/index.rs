@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use bytes::{Buf, Bytes};
+use tabmq_journal::record::{self, CONTENT, ENTRY};
 use tabmq_protocol::batch::{BatchError, batches};
 use tabmq_protocol::checksum::crc32c;
 use tabmq_protocol::marker::is_filler;
@@ -13,8 +14,6 @@ use super::definitions::{self, Queue};
 use super::marker::{FENCE_KEY, Marker};
 use crate::positions::QueuePosition;
 
-const CONTENT: u8 = 16;
-const ENTRY: u8 = 17;
 /// Added to the number of a content's piece, which then is no queue's id.
 const PIECE: u64 = 1 << 63;
 
@@ -123,8 +122,8 @@ impl Index {
 
     /// The definitions, also those that only a copy is left of.
     fn all_definitions(&self) -> impl Iterator<Item = (Bytes, Bytes)> {
-        self.definitions.iter().filter_map(|(key, value)| match definitions::original(key, value) {
-            Some(original) => Some(original).filter(|(key, _)| !self.definitions.contains_key(key)),
+        self.definitions.iter().filter_map(|(key, value)| match record::original_key(key) {
+            Some(key) => (!self.definitions.contains_key(&key)).then(|| (key, record::original(value))),
             None => Some((key.clone(), value.clone())),
         })
     }
@@ -137,12 +136,12 @@ impl Index {
 
     /// The durable queues.
     pub fn queues(&self) -> impl Iterator<Item = Queue> {
-        self.all_definitions().filter_map(|(key, value)| Queue::read(&key, value))
+        self.all_definitions().filter_map(|(key, value)| Queue::read(key, value))
     }
 
     /// The virtual hosts and names of the shovels that begin to read a stream at a numbered offset.
     pub fn shovels_with_offsets(&self) -> impl Iterator<Item = (String, String)> {
-        self.all_definitions().filter_map(|(key, value)| definitions::shovel_with_offset(&key, &value))
+        self.all_definitions().filter_map(|(key, value)| definitions::shovel_with_offset(key, value))
     }
 
     /// The number of a queue's messages whose ids are above `after`.
@@ -163,8 +162,8 @@ impl Index {
             None => true,
         };
         // A server writes the copy of a definition later, or at its next start.
-        let counts = |(key, value): &(&Bytes, &Bytes)| {
-            definitions::original(key, value).is_none_or(|(key, _)| !source.definitions.contains_key(&key))
+        let counts = |(key, _): &(&Bytes, &Bytes)| {
+            record::original_key(key).is_none_or(|key| !source.definitions.contains_key(&key))
         };
         let missing = source.definitions.iter().filter(counts).filter(is_missing).count()
             + source.messages.iter().filter(|(key, sum)| self.messages.get(key) != Some(sum)).count();
@@ -190,8 +189,8 @@ fn message_key(key: &[u8]) -> Option<(u64, u64)> {
 
 fn record_key((owner, id): &(u64, u64)) -> Vec<u8> {
     match owner.checked_sub(PIECE) {
-        Some(piece) => [&[CONTENT][..], &id.to_be_bytes(), &(piece as u32).to_be_bytes()].concat(),
-        None => [&[ENTRY][..], &owner.to_be_bytes(), &id.to_be_bytes()].concat(),
+        Some(piece) => record::content_key(*id, piece as u32).into(),
+        None => record::entry_key(*owner, *id).into(),
     }
 }
 

@@ -1,5 +1,4 @@
-//! The topic `__queues`, for those who create or move it. `queues/store/record.rs` defines its records; that crate is in
-//! another wasm file.
+//! The topic `__queues`, for those who create or move it. `tabmq_journal` defines its records.
 
 mod definitions;
 mod index;

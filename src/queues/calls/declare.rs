@@ -1,10 +1,11 @@
 //! Declaring, purging and deleting queues.
 
+use tabmq_journal::streams::topic_of;
+
 use super::checks::{
     REPLY_TO, check_new_name, check_owner, clean, detach, exchange_named, locked, not_found, queue_named,
     refuse, unsupported,
 };
-use super::streams::topic_of;
 use crate::access::Access;
 use crate::audit::Place;
 use crate::entry::{Entry, QueueId};
@@ -231,7 +232,8 @@ impl Queues {
             let key = record::key(record::QUEUE, &[&queue.vhost, &queue.name]);
             let is_separate =
                 queue.topic().is_some_and(|it| *it != topic_of(&queue.vhost, &queue.name, false));
-            self.store.define(key, record::queue(id, &queue.spec, owns_topic, is_separate));
+            let QueueSpec { auto_delete, arguments, .. } = &queue.spec;
+            self.store.define(key, record::queue(id.0, *auto_delete, owns_topic, is_separate, arguments));
         }
     }
 

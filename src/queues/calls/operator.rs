@@ -4,7 +4,7 @@
 //! bytes, and a definition at most 256 KiB. `sync` tells when a change is committed.
 
 use super::checks::{check_length, check_size, detach, exchange_named, no_vhost, refuse};
-use crate::access::Access;
+use crate::access::{Access, Hashing};
 use crate::store::record;
 use crate::vhost::Vhost;
 use crate::{
@@ -22,7 +22,8 @@ impl Queues {
         {
             return refuse(format!("unknown queue type '{kind}'"));
         }
-        self.define(record::VHOST, &[name], record::vhost(&spec))?;
+        let value = record::vhost(&spec.description, &spec.tags, spec.default_queue_type.as_deref());
+        self.define(record::VHOST, &[name], value)?;
         if let Some(vhost) = self.vhosts.get_mut(name) {
             vhost.spec = spec;
             return Ok(false);
@@ -58,7 +59,8 @@ impl Queues {
 
     /// Adds or replaces a user. The user's connections stay.
     pub fn put_user(&mut self, name: &str, user: User) -> Result<bool, Error> {
-        self.define(record::USER, &[name], record::user(&user))?;
+        let value = record::user(user.hashing == Hashing::Sha512, &user.password_hash, &user.tags);
+        self.define(record::USER, &[name], value)?;
         Ok(self.users.insert(name.into(), user).is_none())
     }
 
@@ -85,7 +87,8 @@ impl Queues {
         self.users.get(user).ok_or_else(|| missing("user", user))?;
         let rights = [Access::Configure, Access::Write, Access::Read];
         rights.into_iter().try_for_each(|access| check_pattern(permission.pattern(access)))?;
-        self.define(record::PERMISSION, &[vhost, user], record::permission(&permission))?;
+        let patterns = [Access::Configure, Access::Write, Access::Read].map(|it| permission.pattern(it));
+        self.define(record::PERMISSION, &[vhost, user], record::permission(patterns))?;
         self.forget_permits();
         Ok(self.vhost_mut(vhost)?.permissions.insert(user.into(), permission).is_none())
     }

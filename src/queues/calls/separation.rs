@@ -1,6 +1,8 @@
 //! Keeps the queues apart from Kafka's topics, for a host whose queues have other logins than its brokers.
 
-use super::streams::{SEPARATE, is_plain_topic};
+use tabmq_journal::streams::is_plain_topic;
+
+use super::streams::SEPARATE;
 use crate::queue::Role;
 use crate::{Name, Queues, ReaderId, TopicRequest};
 

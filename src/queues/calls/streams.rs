@@ -1,5 +1,7 @@
 //! Kafka's topics: as streams, and as the sources of queues with `x-kafka-topic`.
 
+use tabmq_journal::streams::{is_plain_topic, topic_of};
+
 use super::checks::refuse;
 use super::outputs::{STREAM_OFFSET, without_bcc};
 use super::publish::Origin;
@@ -27,33 +29,8 @@ const SOURCE_UNCOMMITTED_BYTES: usize = 8 << 20;
 pub(super) const SEPARATE: &str =
     "Kafka's topics are separate from the queues here, because their logins differ";
 
-/// True for the name of a topic that is a stream of `/`: valid in Kafka, not internal, and not that of another stream's topic.
-pub(super) fn is_plain_topic(name: &str) -> bool {
-    (1..=249).contains(&name.len())
-        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
-        && !matches!(name, "." | "..")
-        && !name.starts_with("__")
-        && !name.starts_with("amq.")
-}
-
-/// The topic of a stream: its name if that is possible, and else `amq.stream.VHOST.NAME.HASH`. Stored streams depend on this.
-pub(super) fn topic_of(vhost: &str, name: &Name, is_separate: bool) -> Name {
-    if !is_separate && vhost == "/" && is_plain_topic(name) {
-        return name.clone();
-    }
-    let legal = |text: &str| -> String {
-        text.chars()
-            .take(100)
-            .map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '-' })
-            .collect()
-    };
-    let hash = <sha2::Sha256 as sha2::Digest>::digest(record::key(record::QUEUE, &[vhost, name]));
-    let hash = hash.iter().take(8).fold(0u64, |all, byte| all << 8 | u64::from(*byte));
-    format!("amq.stream.{}.{}.{hash:016x}", legal(vhost), legal(name)).into()
-}
-
 fn forget(store: &mut Store, queue: QueueId, positions: &Positions) {
-    positions.offsets.keys().for_each(|partition| store.undefine(&record::position_key(queue, *partition)));
+    positions.offsets.keys().for_each(|partition| store.undefine(&record::position_key(queue.0, *partition)));
 }
 
 impl Queues {
@@ -110,7 +87,7 @@ impl Queues {
             Vec::from_iter(source.positions.offsets.iter().map(|(partition, offset)| (*partition, *offset)));
         // This writes only those that were stored without an id.
         for (partition, offset) in offsets.iter().filter(|_| spec.durable) {
-            self.store.define(record::position_key(*id, *partition), record::position(*offset, topic_id));
+            self.store.define(record::position_key(id.0, *partition), record::position(*offset, topic_id));
         }
         offsets
     }
@@ -510,7 +487,7 @@ impl Queues {
             let route = Route::to(Some(id));
             queues.place(&vhost, message, route, Origin { is_record: true, ..Origin::default() });
             if is_durable {
-                queues.store.define(record::position_key(id, partition), record::position(next, topic_id));
+                queues.store.define(record::position_key(id.0, partition), record::position(next, topic_id));
             }
         });
     }

@@ -203,8 +203,8 @@ impl Journal {
 
     pub(super) fn tombstone(&mut self, key: Key) -> Record {
         let key = match key {
-            Key::Content(id, piece) => self.copy(&record::content_key(id, piece)),
-            Key::Entry(queue, id) => self.copy(&record::entry_key(queue, id)),
+            Key::Content(id, piece) => self.copy(&record::content_key(id.0, piece)),
+            Key::Entry(queue, id) => self.copy(&record::entry_key(queue.0, id.0)),
             Key::Definition => unreachable!("`undefine` deletes definitions"),
         };
         Record { key, value: None }

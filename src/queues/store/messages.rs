@@ -39,7 +39,7 @@ impl Store {
     pub(super) fn write_content(&mut self, id: MessageId, mut value: Bytes, note: Note) {
         let mut note = Some(note);
         for piece in 0..record::pieces(value.len() as u32) {
-            let key = self.journal.copy(&record::content_key(id, piece));
+            let key = self.journal.copy(&record::content_key(id.0, piece));
             let value = Some(value.split_to(PIECE_BYTES.min(value.len())));
             self.journal.write_ahead(Record { key, value }, note.take());
         }
@@ -48,7 +48,7 @@ impl Store {
     /// Writes a new or changed entry, if it is a stored one.
     pub fn write_entry(&mut self, queue: QueueId, entry: &Entry) {
         if entry.is_stored {
-            let key = self.journal.copy(&record::entry_key(queue, entry.message));
+            let key = self.journal.copy(&record::entry_key(queue.0, entry.message.0));
             let (value, length) = record::entry(entry);
             let value = Some(self.journal.copy(&value[..length]));
             self.journal.write(Record { key, value }, None);

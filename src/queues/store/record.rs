@@ -1,54 +1,10 @@
-//! The records of the journal: a stored format, version 1. A position, an entry that JMS concerns, a binding of a
-//! consistent-hash exchange and a policy with the rules of 0.3.0 have version 2, and `format` has version 3.
-//! A queue has version 2, with the same fields, if it is a stream whose topic could have its name but is `amq.stream.…`.
-//!
-//! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
-//! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset
-//! of the journal.
-//!
-//! ```text
-//! kind           rest of the key                       value, after the version (u8)
-//!  1 vhost       short name                            long description, list tags, short default queue type (empty: none)
-//!  2 user        short name                            u8 hashing (0 SHA-256, 1 SHA-512), long salt and hash, list tags. With
-//!                                                      hashing 0, a salt and hash of 20 bytes is MD5
-//!  3 permission  short vhost, short user               long configure, long write, long read
-//!  4 policy      short vhost, short name               long pattern, short apply-to, i64 priority, table definition
-//!  5 exchange    short vhost, short name               u64 id of its queue of delayed messages (0: none),
-//!                                                      u8 flags (1 auto-delete, 2 internal), short type, table arguments
-//!  6 queue       short vhost, short name               u64 id, u8 flags (1 auto-delete, 2 has created its topic), table arguments
-//!  7 binding     short vhost, short source,            u64 rank, by which the bindings are ordered on the hash ring
-//!                short destination, u8 (0 a queue,     (not in version 1)
-//!                1 an exchange), short key,
-//!                table arguments, sorted
-//!  8 position    u64 queue id, i32 partition           i64 next offset in the topic of `x-kafka-topic`, u128 id of that topic
-//!                                                      (not in version 1). `src/files/positions.rs` reads and writes it too
-//!  9 format      nothing                               nothing; it says that the first vhost and user were made
-//! 10 parameter   short vhost, short component,         short author (empty: none), short queue of a shovel's source exchange
-//!                short name. A global one has an       (empty: none), table with the value under the empty name
-//!                empty vhost and component
-//! 16 content     u64 message id, u32 piece             u32 length of the whole value, short exchange, short routing key,
-//!                                                      properties, body. The whole value, with its version, is cut into pieces
-//!                                                      of 512 KiB, numbered from 0
-//! 17 entry       u64 queue id, u64 message id          u8 flags (1 is a dead letter, 2 CC and BCC count no more,
-//!                                                      4 was rejected, 8 is beyond its delivery limit, 16 is of JMS),
-//!                                                      u8 priority level, u32 bytes of the body,
-//!                                                      u32 returns, u64 expiry or due time (ms since 1970; all ones: none),
-//!                                                      u64 group (not in version 1)
-//! ```
-//!
-//! Kinds 1 to 10 are definitions. Each needs only those of lower kinds, so they are applied in the order of their keys. A record
-//! whose vhost, user, exchange, queue or content is missing is left over from a deletion, and is deleted at loading.
-//!
-//! A journal whose `format` has version 2 may also hold paged-out contents, which have no entries, and copies of definitions.
-//! A copy is a position of queue 0, all zeros, followed by the definition's key and value.
-//! With version 3 it may also hold parameters, the exchange types of plugins, MD5 hashes, and patterns that need backtracking.
-//!
-//! A build that adds a kind must also raise the version of `format`. After a `restore`, an unknown kind counts as another program's.
+//! Converts between the queues' types and the journal's records, which `src/journal/record.rs` describes.
 
 use bytes::{Buf, BufMut, Bytes};
 use tabmq_base::time::Instant;
+pub(crate) use tabmq_journal::record::*;
 
-use crate::access::{Access, Hashing};
+use crate::access::Hashing;
 use crate::codec::{
     DecodeError, read_long, read_properties, read_short, read_table, write_long, write_properties,
     write_short, write_table,
@@ -56,48 +12,12 @@ use crate::codec::{
 use crate::entry::{Entry, QueueId};
 use crate::parameter::{Parameter, ParameterKey};
 use crate::{
-    Binding, DeathReason, Destination, ExchangeSpec, LoadError, Message, MessageId, Name, Permission, Policy,
-    QueueSpec, Table, User, VhostSpec,
+    Binding, DeathReason, Destination, ExchangeSpec, Message, MessageId, Name, Permission, Policy, QueueSpec,
+    Table, User, VhostSpec,
 };
 
-const VERSION: u8 = 1;
-const POSITION_VERSION: u8 = 2;
-const JMS_ENTRY_VERSION: u8 = 2;
-const RANKED_BINDING_VERSION: u8 = 2;
-const OLD_RULES_POLICY_VERSION: u8 = 2;
-const SEPARATE_STREAM_VERSION: u8 = 2;
-const FORMAT_VERSION: u8 = 3;
-/// The most bytes in the value of a content's record.
-pub(crate) const PIECE_BYTES: usize = 512 << 10;
-
-pub(crate) const VHOST: u8 = 1;
-pub(crate) const USER: u8 = 2;
-pub(crate) const PERMISSION: u8 = 3;
-pub(crate) const POLICY: u8 = 4;
-pub(crate) const EXCHANGE: u8 = 5;
-pub(crate) const QUEUE: u8 = 6;
-const BINDING: u8 = 7;
-const POSITION: u8 = 8;
-pub(crate) const FORMAT: u8 = 9;
-pub(crate) const PARAMETER: u8 = 10;
-const CONTENT: u8 = 16;
-const ENTRY: u8 = 17;
-const COPY_PREFIX: [u8; 13] = [POSITION, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
-const POSITION_BYTES: usize = 25;
 /// Versions stay below this. Text begins with a larger byte.
 const VERSIONS: u8 = 32;
-
-impl From<DecodeError> for LoadError {
-    fn from(error: DecodeError) -> Self {
-        Self(format!("a record is damaged: {error}"))
-    }
-}
-
-impl From<bytes::TryGetError> for LoadError {
-    fn from(_: bytes::TryGetError) -> Self {
-        DecodeError::Cut.into()
-    }
-}
 
 impl From<crate::Error> for LoadError {
     fn from(error: crate::Error) -> Self {
@@ -180,32 +100,6 @@ fn is_key(mut key: Bytes) -> Option<bool> {
     Some(key.len() == rest)
 }
 
-/// Positions change too often for a copy. Without one, a queue takes its topic's records in again.
-pub(crate) fn needs_copy(key: &[u8]) -> bool {
-    matches!(key.first().copied(), Some(VHOST..=BINDING | PARAMETER))
-}
-
-pub(crate) fn copy_key(key: &[u8]) -> Bytes {
-    [&COPY_PREFIX, key].concat().into()
-}
-
-pub(crate) fn copy(value: &[u8]) -> Bytes {
-    [&position(0, 0), value].concat().into()
-}
-
-/// The key of the definition, if this is the key of a copy.
-pub(crate) fn original_key(key: &[u8]) -> Option<Bytes> {
-    key.strip_prefix(&COPY_PREFIX).filter(|key| needs_copy(key)).map(Bytes::copy_from_slice)
-}
-
-pub(crate) fn original(copy: &[u8]) -> Bytes {
-    Bytes::copy_from_slice(copy.get(POSITION_BYTES..).unwrap_or_default())
-}
-
-fn read_id(from: &mut impl Buf) -> Result<u64, LoadError> {
-    Some(from.try_get_u64()?).filter(|id| *id < 1 << 53).ok_or_else(|| LoadError("an id is too large".into()))
-}
-
 fn newer(what: String) -> LoadError {
     LoadError(format!("a record has {what}, which this tabmq does not know; use a newer one"))
 }
@@ -224,14 +118,6 @@ pub(crate) fn read_definition_version(key: &[u8], value: &mut impl Buf) -> Resul
         version if (VERSION..=newest_version(key)).contains(&version) => Ok(version),
         version => Err(newer(format!("the format version {version}"))),
     }
-}
-
-pub(crate) fn content_key(message: MessageId, piece: u32) -> [u8; 13] {
-    let mut key = [CONTENT; 13];
-    let mut to = &mut key[1..];
-    to.put_u64(message.0);
-    to.put_u32(piece);
-    key
 }
 
 /// The number of records of a content of this length.
@@ -274,14 +160,6 @@ pub(crate) fn read_content(mut value: Bytes, exchange: Option<&Name>) -> Result<
         properties: read_properties(&mut value)?,
         body: value,
     })
-}
-
-pub(crate) fn entry_key(queue: QueueId, message: MessageId) -> [u8; 17] {
-    let mut key = [ENTRY; 17];
-    let mut to = &mut key[1..];
-    to.put_u64(queue.0);
-    to.put_u64(message.0);
-    key
 }
 
 /// The value is the first so many bytes.
@@ -335,13 +213,6 @@ pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<Entry, 
     })
 }
 
-/// The key of a definition that consists of names, each of at most 255 bytes.
-pub(crate) fn key(kind: u8, names: &[&str]) -> Vec<u8> {
-    let mut key = vec![kind];
-    names.iter().for_each(|name| write_short(&mut key, name.as_bytes()));
-    key
-}
-
 pub(crate) fn binding_key(vhost: &str, source: &str, binding: &Binding) -> Vec<u8> {
     let (Destination::Queue(destination) | Destination::Exchange(destination)) = &binding.destination;
     let mut key = key(BINDING, &[vhost, source, destination]);
@@ -349,10 +220,6 @@ pub(crate) fn binding_key(vhost: &str, source: &str, binding: &Binding) -> Vec<u
     write_short(&mut key, &binding.key);
     write_table(&mut key, &binding.arguments);
     key
-}
-
-pub(crate) fn position_key(queue: QueueId, partition: i32) -> Vec<u8> {
-    [&[POSITION][..], &queue.0.to_be_bytes(), &partition.to_be_bytes()].concat()
 }
 
 pub(crate) fn format() -> Vec<u8> {
@@ -381,29 +248,6 @@ pub(crate) fn parameter(parameter: &Parameter) -> Vec<u8> {
     to
 }
 
-pub(crate) fn vhost(spec: &VhostSpec) -> Vec<u8> {
-    let mut to = nothing();
-    write_long(&mut to, spec.description.as_bytes());
-    write_list(&mut to, &spec.tags);
-    write_short(&mut to, spec.default_queue_type.as_deref().unwrap_or("").as_bytes());
-    to
-}
-
-pub(crate) fn user(user: &User) -> Vec<u8> {
-    let mut to = vec![VERSION, (user.hashing == Hashing::Sha512).into()];
-    write_long(&mut to, &user.password_hash);
-    write_list(&mut to, &user.tags);
-    to
-}
-
-pub(crate) fn permission(permission: &Permission) -> Vec<u8> {
-    let mut to = nothing();
-    for access in [Access::Configure, Access::Write, Access::Read] {
-        write_long(&mut to, permission.pattern(access).as_bytes());
-    }
-    to
-}
-
 pub(crate) fn policy(policy: &Policy) -> Vec<u8> {
     let mut to = vec![if policy.has_old_rules { OLD_RULES_POLICY_VERSION } else { VERSION }];
     write_long(&mut to, policy.pattern().as_bytes());
@@ -420,23 +264,6 @@ pub(crate) fn exchange(spec: &ExchangeSpec, delayed: Option<QueueId>) -> Vec<u8>
     write_short(&mut to, spec.kind.as_bytes());
     write_table(&mut to, &spec.arguments);
     to
-}
-
-pub(crate) fn queue(id: QueueId, spec: &QueueSpec, owns_topic: bool, is_separate: bool) -> Vec<u8> {
-    let mut to = vec![if is_separate { SEPARATE_STREAM_VERSION } else { VERSION }];
-    to.put_u64(id.0);
-    to.put_u8(u8::from(spec.auto_delete) | u8::from(owns_topic) << 1);
-    write_table(&mut to, &spec.arguments);
-    to
-}
-
-pub(crate) fn position(offset: i64, topic_id: u128) -> Vec<u8> {
-    [&[POSITION_VERSION][..], &offset.to_be_bytes(), &topic_id.to_be_bytes()].concat()
-}
-
-fn write_list(to: &mut Vec<u8>, texts: &[String]) {
-    to.put_u32(texts.len() as u32);
-    texts.iter().for_each(|text| write_long(to, text.as_bytes()));
 }
 
 /// A definition that was read.
@@ -497,19 +324,16 @@ impl Definition {
                 Self::Policy { vhost: short(key)?, name: short(key)?, policy }
             }
             EXCHANGE => {
-                let (delayed, flags) = (QueueId(read_id(value)?), value.try_get_u8()?);
+                let (vhost, name, id, [auto_delete, internal]) = read_head(key, value)?;
                 let (kind, arguments) = (short(value)?.to_string(), read_table(value)?);
-                let (auto_delete, internal) = (flags & 1 != 0, flags & 2 != 0);
                 let spec = ExchangeSpec { kind, durable: true, auto_delete, internal, arguments };
-                Self::Exchange { vhost: short(key)?, name: short(key)?, spec, delayed }
+                Self::Exchange { vhost, name, spec, delayed: QueueId(id) }
             }
             QUEUE => {
-                let (id, flags, arguments) =
-                    (QueueId(read_id(value)?), value.try_get_u8()?, read_table(value)?);
-                let spec =
-                    QueueSpec { durable: true, exclusive: false, auto_delete: flags & 1 != 0, arguments };
-                let (owns_topic, is_separate) = (flags & 2 != 0, version == SEPARATE_STREAM_VERSION);
-                Self::Queue { vhost: short(key)?, name: short(key)?, id, spec, owns_topic, is_separate }
+                let (vhost, name, id, [auto_delete, owns_topic]) = read_head(key, value)?;
+                let (arguments, is_separate) = (read_table(value)?, version == SEPARATE_STREAM_VERSION);
+                let spec = QueueSpec { durable: true, exclusive: false, auto_delete, arguments };
+                Self::Queue { vhost, name, id: QueueId(id), spec, owns_topic, is_separate }
             }
             BINDING => {
                 let (vhost, source, name) = (short(key)?, short(key)?, short(key)?);
@@ -522,26 +346,18 @@ impl Definition {
                 let rank = (version == RANKED_BINDING_VERSION).then(|| read_id(value)).transpose()?;
                 Self::Binding { vhost, source, binding, rank }
             }
-            POSITION => Self::Position {
-                queue: QueueId(read_id(key)?),
-                partition: key.try_get_i32()?,
-                offset: value.try_get_i64()?,
-                topic_id: if value.is_empty() { 0 } else { value.try_get_u128()? },
-            },
+            POSITION => {
+                let (queue, (offset, topic_id)) = (QueueId(read_id(key)?), read_position(value)?);
+                Self::Position { queue, partition: key.try_get_i32()?, offset, topic_id }
+            }
             PARAMETER => {
-                let [author, queue] =
-                    [short(value)?, short(value)?].map(|name| Some(name).filter(|it| !it.is_empty()));
-                let value = read_table(value)?.remove("").ok_or(DecodeError::Cut)?;
-                let key = [short(key)?, short(key)?, short(key)?];
+                let (key, names, value) = read_parameter(key, value)?;
+                let [author, queue] = names.map(|name| Some(name).filter(|it| !it.is_empty()));
                 Self::Parameter { key, parameter: Parameter { value, author, queue } }
             }
             _ => Self::Format,
         })
     }
-}
-
-fn short(from: &mut Bytes) -> Result<Name, DecodeError> {
-    Ok(String::from_utf8_lossy(&read_short(from)?).into())
 }
 
 fn long(from: &mut Bytes) -> Result<String, DecodeError> {
