@@ -146,8 +146,8 @@ fn has_topic(body: &MetadataResponse) -> bool {
     body.topics.first().is_some_and(|topic| topic.error_code == 0)
 }
 
-fn config((name, value): (&'static str, String)) -> CreatableTopicConfig {
-    CreatableTopicConfig { name: name.into(), value: Some(StrBytes::from_string(value)) }
+fn config((name, value): (String, String)) -> CreatableTopicConfig {
+    CreatableTopicConfig { name: StrBytes::from_string(name), value: Some(StrBytes::from_string(value)) }
 }
 
 #[cfg(test)]
@@ -173,7 +173,7 @@ mod tests {
 
     /// The end of a creation on a cluster without DescribeCluster, which gives each CreateTopics the same answer.
     fn outcome(creation: &Answer, exists: bool) -> String {
-        let mut subject = Creation::new("t", vec![vec![vec![("retention.ms", "-1".to_owned())]]]);
+        let mut subject = Creation::new("t", vec![vec![vec![("retention.ms".to_owned(), "-1".to_owned())]]]);
         loop {
             let answer = match subject.step {
                 Step::Counting => Err(NetError::Unsupported(ApiKey::DescribeCluster)),

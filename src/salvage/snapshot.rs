@@ -174,8 +174,7 @@ impl Salvage {
             let mut configs =
                 self.metadata.configs.remove(&Resource::Topic(name.clone())).unwrap_or_default();
             if name.as_str() == QUEUES_TOPIC && configs.is_empty() {
-                let usual = tabmq_files::journal::topic_configs();
-                configs.extend(usual.into_iter().map(|(name, value)| (name.to_owned(), value)));
+                configs.extend(tabmq_files::journal::topic_configs());
             }
             let (mut partitions, mut replication_factor) = (Vec::new(), 1);
             for partition in (0..=logs.keys().next_back().map_or(0, |last| last.0)).map(PartitionIndex) {

@@ -1,4 +1,4 @@
-//! What `www/sdk/migrate/journal/` needs of `files::journal`. Offsets and ids are doubles, which are exact up to 2^53.
+//! What the package needs of `files::journal`. Offsets and ids are doubles, which are exact up to 2^53.
 
 use bytes::Bytes;
 use js_sys::{Array, Object, Uint8Array};
@@ -147,27 +147,32 @@ pub fn check_journal_topic(partitions: usize, names: Vec<String>, values: Vec<St
     }
 }
 
-/// Finds the configs with which a cluster creates the journal's topic.
+/// Finds the configs with which a cluster creates a topic.
 #[wasm_bindgen]
-pub struct JournalNegotiation(Negotiation);
+pub struct TopicNegotiation(Negotiation);
 
 #[wasm_bindgen]
-impl JournalNegotiation {
-    /// For a cluster with this many brokers.
-    #[wasm_bindgen(constructor)]
-    pub fn new(brokers: usize) -> Self {
+impl TopicNegotiation {
+    /// For the journal, on a cluster with this many brokers.
+    #[wasm_bindgen(js_name = forJournal)]
+    pub fn for_journal(brokers: usize) -> Self {
         Self(Negotiation::new(brokers, topic_settings()))
     }
 
-    /// `{ replicationFactor, configEntries }` to try next.
-    pub fn attempt(&self) -> JsValue {
-        let attempt = self.0.attempt();
-        let entry = |(name, value): (&str, String)| object(&[("name", name.into()), ("value", value.into())]);
-        let entries = Array::from_iter(attempt.configs.into_iter().map(entry));
-        object(&[("replicationFactor", attempt.replication_factor.into()), ("configEntries", entries.into())])
+    /// See `Negotiation::for_copy`.
+    #[wasm_bindgen(js_name = forCopy)]
+    pub fn for_copy(brokers: i16, factor: i16, keeps: bool, names: Vec<String>, values: Vec<String>) -> Self {
+        Self(Negotiation::for_copy(brokers, factor, keeps, &names.into_iter().zip(values).collect()))
     }
 
-    /// The cluster has accepted the attempt. Returns the warnings if that was the last one.
+    /// `{ replicationFactor, configs }` to try next.
+    pub fn attempt(&self) -> JsValue {
+        let (attempt, configs) = (self.0.attempt(), Object::new());
+        attempt.configs.iter().for_each(|(name, value)| set(&configs, name, &value.into()));
+        object(&[("replicationFactor", attempt.replication_factor.into()), ("configs", configs.into())])
+    }
+
+    /// The cluster has accepted the attempt. Returns the journal's warnings if that was the last one.
     pub fn accepted(&mut self) -> Option<Vec<String>> {
         self.0.accepted().then(|| self.0.warnings(tabmq_files::journal::TOPIC))
     }

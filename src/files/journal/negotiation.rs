@@ -6,12 +6,13 @@
 //! 3. `Tuning`: add the other settings one at a time, and keep the first choice of each that is accepted.
 //! 4. `Agreed`: create the topic with what was accepted.
 
+const MIN_ISR: &str = "min.insync.replicas";
 const REPLICAS_MAX: usize = 3;
 /// The replication factor that asks for the cluster's default.
 const DEFAULT_REPLICAS: i16 = -1;
 
 /// Names and values.
-pub type Configs = Vec<(&'static str, String)>;
+pub type Configs = Vec<(String, String)>;
 /// The configs that would do for one purpose, best first.
 pub type Setting = Vec<Configs>;
 
@@ -53,7 +54,7 @@ impl Negotiation {
     /// the first setting, and can do without the others.
     pub fn new(brokers: usize, mut settings: Vec<Setting>) -> Self {
         let replicas = brokers.clamp(1, REPLICAS_MAX);
-        let in_sync = ("min.insync.replicas", replicas.div_ceil(2).to_string());
+        let in_sync = (MIN_ISR.to_owned(), replicas.div_ceil(2).to_string());
         let tuning = settings.split_off(settings.len().min(1));
         let essential = settings.pop().unwrap_or_else(|| vec![Configs::new()]);
         let mut bases = Vec::new();
@@ -66,6 +67,31 @@ impl Negotiation {
         Self { bases, tuning, step: Step::Wanted, accepted, reasons, refusals }
     }
 
+    /// For the copy of a topic, which the cluster has refused as it is wanted. It can do without any config.
+    pub fn for_copy(brokers: i16, replicas: i16, keeps_replicas: bool, wanted: &Configs) -> Self {
+        let is_other = |factor: &i16| !keeps_replicas && *factor <= brokers && *factor != replicas;
+        let mut bases = Vec::new();
+        for factor in
+            [replicas].into_iter().chain([3, 5, 4, 2, DEFAULT_REPLICAS, 1].into_iter().filter(is_other))
+        {
+            let in_sync_max = if factor == DEFAULT_REPLICAS { brokers } else { factor };
+            for in_sync in [0, 2, 1, 3].into_iter().filter(|count| *count <= in_sync_max) {
+                // A policy may insist on being told the retention, or any other config.
+                for prefixes in [&[][..], &["cleanup.", "retention."], &[""]] {
+                    let mut configs = wanted.clone();
+                    configs.retain(|(name, _)| {
+                        name != MIN_ISR && prefixes.iter().any(|it| name.starts_with(it))
+                    });
+                    configs.extend((in_sync > 0).then(|| (MIN_ISR.to_owned(), in_sync.to_string())));
+                    bases.push((factor, configs));
+                }
+            }
+        }
+        let (accepted, reasons, refusals) = Default::default();
+        let tuning = wanted.iter().map(choices).collect();
+        Self { bases, tuning, step: Step::Base(0), accepted, reasons, refusals }
+    }
+
     /// The request to send next.
     pub fn attempt(&self) -> Attempt {
         let (replication_factor, mut configs) = match self.step {
@@ -75,7 +101,11 @@ impl Negotiation {
         };
         match self.step {
             Step::Wanted => configs.extend(self.tuning.iter().flat_map(|setting| setting[0].clone())),
-            Step::Tuning { setting, choice } => configs.extend(self.tuning[setting][choice].clone()),
+            Step::Tuning { setting, choice } => {
+                let added = &self.tuning[setting][choice];
+                configs.retain(|old| added.iter().all(|new| new.0 != old.0));
+                configs.extend(added.clone());
+            }
             Step::Base(_) | Step::Agreed => {}
         }
         let validate_only = matches!(self.step, Step::Base(_) | Step::Tuning { .. });
@@ -135,6 +165,13 @@ impl Negotiation {
     }
 }
 
+/// A policy's limit for messages is usually above the cluster's default, so powers of two down to 1 MiB follow.
+fn choices((name, value): &(String, String)) -> Setting {
+    let bytes: u64 = if name == "max.message.bytes" { value.parse().unwrap_or(0) } else { 0 };
+    let smaller = (20..31).rev().map(|bits| 1u64 << bits).filter(|it| *it < bytes).map(|it| it.to_string());
+    [value.clone()].into_iter().chain(smaller).map(|value| vec![(name.clone(), value)]).collect()
+}
+
 fn listed(configs: &Configs) -> String {
     Vec::from_iter(configs.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
 }
@@ -176,7 +213,7 @@ mod tests {
     fn a_cluster_without_a_policy_gets_one_request() {
         let (mut attempt, warnings, requests) = create(|_, _| None).unwrap();
         assert_eq!((attempt.replication_factor, warnings.as_str(), requests), (3, "", 1));
-        attempt.configs.retain(|config| *config != ("min.insync.replicas", "2".to_owned()));
+        attempt.configs.retain(|config| *config != (MIN_ISR.to_owned(), "2".to_owned()));
         assert_eq!(attempt.configs, topic_configs());
     }
 

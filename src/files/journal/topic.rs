@@ -36,8 +36,8 @@ const SETTINGS: [&[&[(&str, &str)]]; 9] = [
 
 /// The choices for a `Negotiation`.
 pub fn topic_settings() -> Vec<Setting> {
-    let owned = |configs: &&[(&'static str, &str)]| {
-        configs.iter().map(|(name, value)| (*name, (*value).to_owned())).collect()
+    let owned = |configs: &&[(&str, &str)]| {
+        configs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
     };
     SETTINGS.iter().map(|setting| setting.iter().map(owned).collect()).collect()
 }

@@ -225,7 +225,7 @@ testMore('new topics get three replicas although the default is one, or what a p
   for (const topic of ['usual', 'chosen', 'policed', 'insisted']) await source.create(topic)
   assert.equal(await replicasOf('usual'), 3)
   assert.equal(await replicasOf('chosen', { replicationFactor: 1 }), 1)
-  withPolicy(t, target.admin, ({ replicationFactor }) => replicationFactor !== 2 && 'must be 2')
+  withPolicy(t, target.admin, ({ replicationFactor }) => replicationFactor !== 2 && 'must be 2', 'INVALID_REQUEST')
   assert.equal(await replicasOf('policed'), 2)
   await assert.rejects(replicasOf('insisted', { replicationFactor: 3 }), /refuses to create it: must be 2/)
 })

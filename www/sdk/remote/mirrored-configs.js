@@ -67,20 +67,22 @@ export async function createCopy(copy) {
   const { source, target, topic, numPartitions } = copy
   const configs = { ...(await effectiveConfigs(source, topic)).copied, ...FOR_OLD_RECORDS }
   const wanted = { topic, numPartitions, replicationFactor: -1, configs }
-  // Creating comes first, because a broker may still list a topic that the controller has deleted.
-  const isNew = await target.createTopics({ topics: [topicSpecOf(wanted)] }).catch(async (error) => {
-    if (REFUSALS.includes(error.type)) return createAccepted(copy, wanted)
-    // Using a topic needs no permission to create it.
+  // Using a topic needs no permission to create it.
+  const unlessItExists = async (/** @type {{ retriable?: boolean }} */ error) => {
     if (!error.retriable && (await target.describeTopics({ topics: [topic] }).catch(() => false))) return false
     throw error
+  }
+  // Creating comes first, because a broker may still list a topic that the controller has deleted.
+  const isNew = await target.createTopics({ topics: [topicSpecOf(wanted)] }).catch((error) => {
+    if (!REFUSALS.includes(error.type)) return unlessItExists(error)
+    return acceptedForm(target, wanted).then((accepted) => createAccepted(copy, accepted), unlessItExists)
   })
   if (!isNew) await warnOfDifferences(copy, configs)
   return isNew
 }
 
-/** @param {Copy} copy @param {import('./topic-policy.js').Spec} wanted */
-async function createAccepted({ target, topic, log }, wanted) {
-  const { spec, refused } = await acceptedForm(target, wanted)
+/** @param {Copy} copy @param {import('./topic-policy.js').Accepted} accepted */
+async function createAccepted({ target, topic, log }, { spec, refused }) {
   for (const { name, value, reason } of refused) {
     const refusal = `The target refuses ${name}=${value} for topic '${topic}' (${reason})`
     if (ESSENTIAL.includes(name))

@@ -1,12 +1,8 @@
-// Finds a form of a topic that a cluster accepts. Kafka does not publish its policy for new topics, and a refusal has only
-// a sentence, so the policy is explored with validate-only requests.
+// Finds a form of a topic that a cluster accepts. src/files/journal/negotiation.rs decides what to try.
+import { TopicNegotiation } from '../tabmq.js'
 
 /** The errors for a config or a replication factor that a cluster does not know or allow. */
-export const REFUSALS = ['INVALID_CONFIG', 'POLICY_VIOLATION', 'INVALID_REPLICATION_FACTOR']
-const MIN_ISR = 'min.insync.replicas'
-const MESSAGE_BYTES = 'max.message.bytes'
-/** No policy is expected to demand more replicas. */
-const REPLICAS_MAX = 5
+export const REFUSALS = ['INVALID_CONFIG', 'POLICY_VIOLATION', 'INVALID_REQUEST', 'INVALID_REPLICATION_FACTOR']
 
 /**
  * @typedef {import('../kafka/admin/admin.js').Admin} Admin
@@ -40,43 +36,39 @@ export function refusalOf(admin, spec) {
  * @returns {Promise<Accepted>}
  */
 export async function acceptedForm(admin, wanted, { keepsReplicas = false } = {}) {
-  let spec = await smallestForm(admin, wanted, keepsReplicas)
-  /** @type {Refusal[]} */ const refused = []
-  for (const [name, value] of Object.entries(wanted.configs)) {
-    if (spec.configs[name] === value) continue
-    const larger = { ...spec, configs: { ...spec.configs, [name]: value } }
-    const refusal = await refusalOf(admin, larger)
-    if (refusal) refused.push({ name, value, reason: refusal.coded?.text ?? refusal.message })
-    if (!refusal) spec = larger
-    else if (name === MESSAGE_BYTES) spec = await withLargestMessages(admin, spec, Number(value))
-  }
+  const { brokers } = await admin.describeCluster()
+  const [names, values] = [Object.keys(wanted.configs), Object.values(wanted.configs)]
+  const negotiation = TopicNegotiation.forCopy(brokers.length, wanted.replicationFactor, keepsReplicas, names, values)
+  const { spec, refusals } = await negotiate(admin, negotiation, wanted)
+  if (!spec) throw refusals[0].error
+  const refused = entriesOf(wanted.configs).flatMap(({ name, value }) => {
+    // The last attempt with a refused config has added only that one.
+    const error = spec.configs[name] !== value && refusals.findLast(({ configs }) => configs[name] === value)?.error
+    return error ? [{ name, value, reason: error.coded?.text ?? error.message }] : []
+  })
   return { spec, refused }
 }
 
-/** A policy's limit is usually above the cluster's default. @param {Admin} admin @param {Spec} spec @param {number} refusedBytes */
-async function withLargestMessages(admin, spec, refusedBytes) {
-  for (let bytes = 2 ** Math.floor(Math.log2(refusedBytes - 1)); bytes >= 1 << 20; bytes /= 2) {
-    const smaller = { ...spec, configs: { ...spec.configs, [MESSAGE_BYTES]: String(bytes) } }
-    if (!(await refusalOf(admin, smaller))) return smaller
-  }
-  return spec
-}
-
-/** @param {Admin} admin @param {Spec} wanted @param {boolean} keepsReplicas @returns {Promise<Spec>} */
-async function smallestForm(admin, wanted, keepsReplicas) {
-  const brokers = Math.min((await admin.describeCluster()).brokers.length, REPLICAS_MAX)
-  const others = keepsReplicas ? [] : [3, 5, 4, 2, -1, 1].filter((factor) => factor <= brokers)
-  const { [MIN_ISR]: _, ...all } = wanted.configs
-  // A policy may also insist on being told the retention.
-  const retention = Object.entries(all).filter(([name]) => /^(cleanup|retention)\./.test(name))
-  /** @type {Error | undefined} */ let first
-  for (const replicationFactor of new Set([wanted.replicationFactor, ...others]))
-    for (const minIsr of [0, 2, 1, 3].filter((count) => count <= (replicationFactor < 0 ? brokers : replicationFactor)))
-      for (const base of [{}, Object.fromEntries(retention), all]) {
-        const spec = { ...wanted, replicationFactor, configs: { ...base, ...(minIsr && { [MIN_ISR]: `${minIsr}` }) } }
-        const refusal = await refusalOf(admin, spec)
-        if (!refusal) return spec
-        first ??= refusal
+/**
+ * Validates the negotiation's attempts, and frees it. The result has no `spec` if the cluster accepts no form.
+ * @param {Admin} admin @param {TopicNegotiation} negotiation @param {Spec} wanted
+ */
+export async function negotiate(admin, negotiation, wanted) {
+  /** @type {{ configs: Configs, error: import('../base/errors.js').KafkaJSProtocolError }[]} */ const refusals = []
+  try {
+    for (;;) {
+      /** @type {Spec} */ const spec = { ...wanted, ...negotiation.attempt() }
+      const error = await refusalOf(admin, spec)
+      if (error) {
+        refusals.push({ configs: spec.configs, error })
+        const reasons = negotiation.refused(error.message)
+        if (reasons !== undefined) return { reasons, refusals }
+      } else {
+        const warnings = negotiation.accepted()
+        if (warnings) return { spec, warnings, refusals }
       }
-  throw first
+    }
+  } finally {
+    negotiation.free()
+  }
 }

@@ -1,10 +1,9 @@
 // The journal's topic on the target. src/files/journal/topic.rs defines its configs, for the queue server too.
-import { JournalNegotiation, checkJournalTopic } from '../../tabmq.js'
+import { TopicNegotiation, checkJournalTopic } from '../../tabmq.js'
 import { ConfigResourceTypes, JOURNAL_TOPIC } from '../../base/index.js'
+import { entriesOf, negotiate, topicSpecOf } from '../../remote/index.js'
 import { withAdmin } from '../admins.js'
 
-/** The errors for a config or a replication factor that a cluster does not know or allow. */
-const REFUSALS = ['POLICY_VIOLATION', 'INVALID_CONFIG', 'INVALID_REQUEST', 'INVALID_REPLICATION_FACTOR']
 /** These decide whether the journal keeps its messages. The other configs are tuning. */
 const DURABILITY = /^(cleanup\.policy|retention\..*|min\.insync\.replicas)$/
 /** The group of the servers with `--journal`, and the transactional id of all servers. */
@@ -57,35 +56,14 @@ export async function checkTopic(admin, partitions) {
  * @param {Admin} admin @returns {Promise<Verdict & { spec?: TopicSpec, refused?: string[] }>}
  */
 export async function negotiateTopic(admin) {
-  const negotiation = new JournalNegotiation((await admin.describeCluster()).brokers.length)
-  try {
-    const wanted = negotiation.attempt()
-    for (;;) {
-      const spec = { topic: JOURNAL_TOPIC, numPartitions: 1, ...negotiation.attempt() }
-      const refusal = await admin.createTopics({ topics: [spec], validateOnly: true }).then(
-        () => undefined,
-        (error) => (REFUSALS.includes(error?.type) ? String(error.message) : Promise.reject(error)),
-      )
-      const error = refusal === undefined ? undefined : negotiation.refused(refusal)
-      if (error !== undefined) return { error: `The target refuses to create this topic: ${error}` }
-      const warnings = refusal === undefined && negotiation.accepted()
-      if (!warnings) continue
-      const refused = refusedTuning(wanted, spec)
-      return refused ? { spec, refused } : { spec, warnings }
-    }
-  } finally {
-    negotiation.free()
-  }
-}
-
-/** Undefined if the topic is less durable than wanted. @param {Partial<TopicSpec>} wanted @param {TopicSpec} accepted */
-function refusedTuning({ replicationFactor, configEntries = [] }, accepted) {
-  const refused = configEntries.filter(
-    ({ name, value }) => !accepted.configEntries?.some((one) => one.name === name && one.value === value),
-  )
-  const isAsDurable =
-    replicationFactor === accepted.replicationFactor && !refused.some(({ name }) => DURABILITY.test(name))
-  return isAsDurable ? refused.map(({ name, value }) => `${name}=${value}`) : undefined
+  const negotiation = TopicNegotiation.forJournal((await admin.describeCluster()).brokers.length)
+  const wanted = { topic: JOURNAL_TOPIC, numPartitions: 1, ...negotiation.attempt() }
+  const { spec, warnings, reasons } = await negotiate(admin, negotiation, wanted)
+  if (!spec) return { error: `The target refuses to create this topic: ${reasons}` }
+  const refused = entriesOf(wanted.configs).filter(({ name, value }) => spec.configs[name] !== value)
+  if (spec.replicationFactor !== wanted.replicationFactor || refused.some(({ name }) => DURABILITY.test(name)))
+    return { spec: topicSpecOf(spec), warnings }
+  return { spec: topicSpecOf(spec), refused: refused.map(({ name, value }) => `${name}=${value}`) }
 }
 
 /** Whether a queue server runs on a cluster that has had one. Undefined if the cluster can't tell. @param {Admin} admin */
