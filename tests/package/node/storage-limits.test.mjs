@@ -44,6 +44,7 @@ for (const [brokers, place] of /** @type {const} */ ([
         .kafka()
         .producer()
         .send({ topic: 'files', messages: [{ value }] })
+      if (!dataDir) assert.equal((await (await open(t, options)).restore(await cluster.snapshot())).records, 1)
       // A slow machine can make kafkajs retry, which must not store the value again.
       const timeout = 300_000
       const producer = kafkajs([...(await cluster.listen())], { requestTimeout: timeout }).producer({

@@ -4,7 +4,7 @@ export { asBytes, tagOf } from './bytes.js'
 export { because, coded, codedOf, isOfStorage } from './coded.js'
 export { NewerStateError, fieldsOf } from './commit-metadata.js'
 export {
-  BATCH_BYTES_MAX,
+  ANY_BATCH_SIZE,
   CompressionTypes,
   ConfigResourceTypes,
   ConfigSource,

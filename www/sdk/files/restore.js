@@ -1,7 +1,7 @@
 // Restores a snapshot whole, or not at all: all files are checked first, and a failure after that is undone.
 import { Renumbering, queuePositionRecord } from '../tabmq.js'
 import {
-  BATCH_BYTES_MAX,
+  ANY_BATCH_SIZE,
   ConfigResourceTypes,
   JOURNAL_TOPIC,
   TabmqFileError,
@@ -33,7 +33,7 @@ const { TOPIC, GROUP } = ConfigResourceTypes
 const WHILE_WRITING = {
   ...Object.fromEntries(KEEP.map(({ name, value }) => [name, value])),
   'compression.type': 'producer',
-  'max.message.bytes': String(BATCH_BYTES_MAX),
+  'max.message.bytes': ANY_BATCH_SIZE,
   'message.timestamp.type': 'CreateTime',
   'message.timestamp.before.max.ms': FOREVER,
   'message.timestamp.after.max.ms': FOREVER,
