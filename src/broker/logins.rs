@@ -46,6 +46,8 @@ pub(super) struct Logins {
 struct Pending {
     login: Login,
     state: State,
+    /// After a wait the login reads the same request again, and a fault must count it once.
+    is_past_faults: bool,
 }
 
 #[derive(Clone)]
@@ -53,8 +55,8 @@ enum State {
     Waits(Need),
     /// The client must take its responses first.
     Blocked,
-    /// An injected fault holds this step back until the deadline.
-    Delayed(Step),
+    /// An injected fault holds the next request back until the deadline.
+    Delayed,
     /// The last frame is sent at the deadline.
     Refused {
         frame: Option<Bytes>,
@@ -111,9 +113,8 @@ impl Broker {
     /// Serves nothing on a client's connection until it has logged in. Call it right after `Input::Opened`.
     pub fn require_login(&mut self, now: Instant, conn: Conn, nonce: Nonce) {
         if self.connections.is_open(conn) {
-            self.logins
-                .pending
-                .insert(conn, Pending { login: Login::new(nonce), state: State::Waits(Need::Bytes) });
+            let (login, state) = (Login::new(nonce), State::Waits(Need::Bytes));
+            self.logins.pending.insert(conn, Pending { login, state, is_past_faults: false });
             self.logins.deadlines.set(conn, now + LOGIN_TIMEOUT);
         }
     }
@@ -161,7 +162,7 @@ impl Broker {
             }
         }
         while let Some(conn) = self.logins.deadlines.pop_due(now) {
-            if let Some(Pending { state: State::Delayed(_), .. }) = self.logins.pending.get(&conn) {
+            if let Some(Pending { state: State::Delayed, .. }) = self.logins.pending.get(&conn) {
                 self.logins.deadlines.set(conn, now + LOGIN_TIMEOUT);
                 self.advance_login(now, conn);
                 continue;
@@ -211,25 +212,25 @@ impl Broker {
             },
         };
         pending.state = loop {
-            let (request, mut step) = match std::mem::replace(&mut pending.state, State::Blocked) {
-                State::Delayed(step) => (None, step),
-                _ => (pending.login.next_request(), pending.login.next(&context)),
-            };
-            // After a wait the login reads the same request again, and a fault must count it once.
-            if let Some(request) = request.filter(|_| !matches!(step, Step::Wait(_))) {
-                let refused = |frame| Step::Refused { frame, reason: "an injected fault ended the login" };
-                match self.faults.take(request.api.key, request.client_id.as_deref().unwrap_or_default()) {
-                    Some(Fault::Error(error)) => step = refused(request.refuse(error, faults::MESSAGE)),
-                    Some(Fault::LostResponse) => step = refused(None),
-                    Some(Fault::Delay(delay)) => {
-                        self.logins.deadlines.set(conn, now + delay);
-                        break State::Delayed(step);
-                    }
-                    None => {}
+            let request = if pending.is_past_faults { None } else { pending.login.next_request() };
+            pending.is_past_faults |= request.is_some();
+            let fault = request.and_then(|request| {
+                let client_id = request.client_id.as_deref().unwrap_or_default();
+                Some((self.faults.take(request.api.key, client_id)?, request))
+            });
+            let refused = |frame| Step::Refused { frame, reason: "an injected fault ended the login" };
+            let step = match fault {
+                Some((Fault::Error(error), request)) => refused(request.refuse(error, faults::MESSAGE)),
+                Some((Fault::LostResponse, _)) => refused(None),
+                Some((Fault::Delay(delay), _)) => {
+                    self.logins.deadlines.set(conn, now + delay);
+                    break State::Delayed;
                 }
-            }
+                None => pending.login.next(&context),
+            };
             match step {
                 Step::Send(frame) => {
+                    pending.is_past_faults = false;
                     self.connections.send_frame(conn, frame);
                     if self.connections.has_full_send_buffer(conn) {
                         break State::Blocked;

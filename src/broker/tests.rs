@@ -157,7 +157,7 @@ fn a_fault_hits_a_request_of_a_login_or_of_credentials_once() {
             FAULT.set((key, fault));
             bench.broker.set_fault_rules(rules);
             bench.open(1);
-            bench.send(1, &frames);
+            frames.chunks(1).for_each(|frame| bench.send(1, frame));
             bench.run_for(10_500);
             assert!(fault != delay || bench.responses(1) == at, "the delay outlasts the time for a login");
             bench.run_for(3000);
