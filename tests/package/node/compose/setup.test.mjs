@@ -234,6 +234,21 @@ test('a SCRAM password that a script may take away is not accepted', (t) => {
     const { users, warnings } = withServices(t, { k, init: { image: 'tools', command: ['sh', '-c', script] } })
     assert.deepEqual([users?.u, /password of the user u/.test(warnings.join())], [password, !password], script)
   }
+  const ofImage = {
+    KAFKA_SASL_ENABLED_MECHANISMS: 'SCRAM-SHA-256',
+    KAFKA_CLIENT_USERS: 'u',
+    KAFKA_CLIENT_PASSWORDS: 'old',
+  }
+  for (const [env, script] of /** @type {const} */ ([
+    [{ RP_BOOTSTRAP_USER: 'u:old' }, 'rpk security user delete u'],
+    [ofImage, remove],
+    [{}, `${set('old')}; ${remove} --add-config SCRAM-SHA-512=[password=b]`],
+  ])) {
+    const k = kafka({ KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092', ...env })
+    const { users, warnings } = withServices(t, { k, init: { image: 'tools', command: ['sh', '-c', script] } })
+    assert.doesNotMatch(JSON.stringify({ users }), /old/, script)
+    assert.match(warnings.join(), /password of the user u/, script)
+  }
 })
 
 test('a password that a script may change closes the ports, unless it stays the same', (t) => {

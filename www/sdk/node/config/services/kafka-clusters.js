@@ -18,19 +18,25 @@ import { revokedBy, usersOfCommands } from './kafka-users.js'
 export function oneCluster(brokers, senders, given, warn) {
   const unapplied = senders.flatMap((sender) =>
     [...sender.commands, ...sender.inCases].flatMap((words, at) =>
-      at < sender.commands.length && usersOfCommands([words]).length > 0
+      at < sender.commands.length &&
+      usersOfCommands([words]).length > 0 &&
+      flagValues(words, '--delete-config').length === 0
         ? []
         : revokedBy(words).map((revokes) => ({ sender, at, revokes })),
     ),
   )
+  /** @param {import('./kafka-users.js').User} user @param {object} [sender] of the command that adds it */
+  function isKept(user, sender, at = 0) {
+    if (given.hasUsers || !unapplied.some((one) => (one.sender !== sender || one.at > at) && one.revokes(user)))
+      return true
+    warn(`ignored a password of the user ${user[0]}, because a command may change or delete it. Use --user`)
+    return false
+  }
   const added = senders.flatMap((sender) =>
     sender.commands.flatMap((words, at) =>
       usersOfCommands([words]).map((user) => {
-        if (!given.hasUsers && unapplied.some((one) => (one.sender !== sender || one.at > at) && one.revokes(user))) {
-          warn(`ignored a password of the user ${user[0]}, because a command may change or delete it. Use --user`)
-          // The name stays, so that no password from JAAS takes this one's place.
-          user[1] = ''
-        }
+        // The name stays, so that no password from JAAS takes this one's place.
+        if (!isKept(user, sender, at)) user[1] = ''
         const hosts = words.join(' ').match(/(?<![\w.-])[\w.-]+(?=:\d)/g) ?? []
         const targets = (/** @type {string[]} */ names) =>
           brokers.filter((one) => peersOf(one).some((peer) => names.includes(peer.split(':')[0])))
@@ -41,7 +47,7 @@ export function oneCluster(brokers, senders, given, warn) {
   const all = brokers.map((broker) => {
     const users = added.flatMap(({ user, targets }) => (targets.some((one) => arePeers(one, broker)) ? [user] : []))
     /** @type {string[]} */ const warnings = []
-    const demands = demandsOf(broker, users, given, (sentence) => void warnings.push(sentence))
+    const demands = demandsOf(broker, { added: users, isKept }, given, (sentence) => void warnings.push(sentence))
     return { ...broker, warnings, listening: listeningOf(broker, demands) }
   })
   const [model] = all.toSorted((a, b) => strictness(b) - strictness(a))

@@ -19,11 +19,11 @@ const dotted = (name) => name.toLowerCase().replace(/[._-]+/g, '.')
 
 /**
  * By the listeners' names.
- * @param {Broker} broker @param {import('./kafka-users.js').User[]} added by commands
+ * @param {Broker} broker @param {import('./kafka-users.js').Changes} changes
  * @param {{ hasUsers?: boolean, hasTls?: boolean, isExposed?: boolean }} flags
  * @param {Warn} warn @returns {Map<string, Demands>}
  */
-export function demandsOf(broker, added, flags, warn) {
+export function demandsOf(broker, changes, flags, warn) {
   const listeners = listenersOfFile(broker.config)
   if (listeners.length > LISTENERS_MAX) throw new Error(`a broker has more than ${LISTENERS_MAX} listeners`)
   const isSecured = listeners.some(({ protocol }) => protocol !== 'PLAINTEXT')
@@ -46,7 +46,7 @@ export function demandsOf(broker, added, flags, warn) {
     function readUsers() {
       const { usable, others } = mechanismsOf(view)
       for (const other of others) warn(`clients can't log in with ${other} here, only with ${usable.join(' or ')}`)
-      const users = usersOfListener(view, name, added).filter((user) => isValid(user, warn))
+      const users = usersOfListener(view, name, changes).filter((user) => isValid(user, warn))
       if (users.length > 0) return users
       if (!hasOpenListener || !/SCRAM/i.test(config['sasl.enabled.mechanisms']))
         throw new Error('tabmq finds no users for it')

@@ -3,6 +3,7 @@ import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { changeOf } from './setup-commands.js'
 
 /** Without a mechanism, the password is for all. @typedef {[name: string, password: string, mechanism?: string]} User */
+/** What commands do to the users. @typedef {{ added: User[], isKept: (user: User) => boolean }} Changes */
 /** @typedef {import('./kafka.js').Broker} Broker with the `config` of one listener */
 
 const SCRAM = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
@@ -27,12 +28,12 @@ export function mechanismsOf({ config }) {
 
 /**
  * Each password with its mechanism. A later one replaces an earlier one. Throws if the users are in a missing file.
- * @param {Broker} broker @param {string} listener @param {User[]} added by commands @returns {User[]}
+ * @param {Broker} broker @param {string} listener @param {Changes} changes @returns {User[]}
  */
-export function usersOfListener(broker, listener, added) {
+export function usersOfListener(broker, listener, { added, isKept }) {
   const { usable } = mechanismsOf(broker)
   const [name, password, mechanism = SCRAM[0]] = broker.env.get('RP_BOOTSTRAP_USER')?.split(':') ?? []
-  const stored = [...complete([[name, password, mechanism]]), ...added]
+  const stored = [...complete([[name, password, mechanism]]).filter((user) => isKept(user)), ...added]
   const configured = usersOfBroker(broker, listener)
   const path = jaasPathIn(broker.env)
   if (configured.length + stored.length === 0 && path && broker.read(path) === undefined)
@@ -41,7 +42,7 @@ export function usersOfListener(broker, listener, added) {
   // Kafka's API can't revoke a PLAIN password, so a SCRAM user must not get one.
   const passwords = configured.flatMap(([name, password, only]) =>
     (usable.includes('PLAIN') && !only ? ['PLAIN', ...SCRAM] : usable.filter((one) => one !== 'PLAIN'))
-      .filter((one) => one === 'PLAIN' || !hasStored.has(name))
+      .filter((one) => one === 'PLAIN' || (!hasStored.has(name) && isKept([name, password, one])))
       .map((one) => [name, password, one]),
   )
   // Redpanda checks PLAIN against the SCRAM users.
@@ -113,10 +114,15 @@ export function revokedBy(words) {
   if (!verb && !(changeOf(words) && configs.includes('SCRAM'))) return []
   const [entity = UNKNOWN] = verb ? flagValues(words, verb) : flagValues(words, '--entity-name', '--user')
   const isAnyone = (entity.includes(UNKNOWN) || entity.startsWith('-')) && !configs.includes('=')
-  const kept = [...flagValues(words, '--new-password'), ...usersOfCommands([words]).map(([, password]) => password)]
+  const kept = (/** @type {string} */ mechanism) => [
+    ...flagValues(words, '--new-password'),
+    ...usersOfCommands([words]).flatMap(([, password, its]) => (its === mechanism ? password : [])),
+  ]
   return [
     ([name, password, mechanism = '']) =>
-      (isAnyone || name === entity) && (Boolean(verb) || configs.includes(mechanism)) && !kept.includes(password),
+      (isAnyone || name === entity) &&
+      (Boolean(verb) || configs.includes(mechanism)) &&
+      !kept(mechanism).includes(password),
   ]
 }
 
