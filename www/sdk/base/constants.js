@@ -12,9 +12,6 @@ export const ConfigSource = Object.freeze({
 })
 export const ConfigResourceTypes = Object.freeze({ UNKNOWN: 0, TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, GROUP: 32 })
 
-/** With this `max.message.bytes`, only the brokers' own limit applies. */
-export const ANY_BATCH_SIZE = '2147483647'
-
 /** The topic in which the queue server keeps its journal. Brokers take it for an ordinary one. */
 export const JOURNAL_TOPIC = '__queues'
 /** The property of a cluster through which tabmq/amqp uses it: see tabs/queue-link.js. */

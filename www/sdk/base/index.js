@@ -4,7 +4,6 @@ export { asBytes, tagOf } from './bytes.js'
 export { because, coded, codedOf, isOfStorage } from './coded.js'
 export { NewerStateError, fieldsOf } from './commit-metadata.js'
 export {
-  ANY_BATCH_SIZE,
   CompressionTypes,
   ConfigResourceTypes,
   ConfigSource,

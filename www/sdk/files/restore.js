@@ -1,7 +1,6 @@
 // Restores a snapshot whole, or not at all: all files are checked first, and a failure after that is undone.
 import { Renumbering, queuePositionRecord } from '../tabmq.js'
 import {
-  ANY_BATCH_SIZE,
   ConfigResourceTypes,
   JOURNAL_TOPIC,
   TabmqFileError,
@@ -33,7 +32,8 @@ const { TOPIC, GROUP } = ConfigResourceTypes
 const WHILE_WRITING = {
   ...Object.fromEntries(KEEP.map(({ name, value }) => [name, value])),
   'compression.type': 'producer',
-  'max.message.bytes': ANY_BATCH_SIZE,
+  // Only the brokers' own limit applies.
+  'max.message.bytes': '2147483647',
   'message.timestamp.type': 'CreateTime',
   'message.timestamp.before.max.ms': FOREVER,
   'message.timestamp.after.max.ms': FOREVER,

@@ -1,5 +1,5 @@
 // Keeps the records of the outbox and its dead letters from expiring, also in a topic that was deleted and created again.
-import { ANY_BATCH_SIZE, ConfigResourceTypes } from '../base/index.js'
+import { ConfigResourceTypes } from '../base/index.js'
 import { KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 
 const FOR_LETTERS = [
@@ -7,7 +7,7 @@ const FOR_LETTERS = [
   // A letter has its record's timestamp, which is in the future after the clock was set back.
   { name: 'message.timestamp.after.max.ms', value: '9223372036854775807' },
   // A letter is larger than its record, and is not compressed.
-  { name: 'max.message.bytes', value: ANY_BATCH_SIZE },
+  { name: 'max.message.bytes', value: String(100 << 20) },
 ]
 
 export class Keeping {
