@@ -24,6 +24,7 @@ const upwards = PAGE_LAYERS.flatMap((layer, at) => {
 
 /** The package's folders, lowest first. The comment of each index.js says what its folder is for. */
 const SDK_LAYERS = [
+  'types',
   'base',
   'platform',
   'zip',

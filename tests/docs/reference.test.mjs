@@ -15,7 +15,9 @@ const exportsOf = async (file) => Object.keys(await import(pathToFileURL(join(RO
 
 /** The members of the interfaces whose names match. @param {string} file @param {string} name a pattern */
 function membersOf(file, name) {
-  const bodies = read(`www/sdk/${file}`).matchAll(new RegExp(`^export interface ${name}\\b[^{]*\\{\\n(.*?)^\\}`, 'gms'))
+  const bodies = read(`dist/sdk/${file}`).matchAll(
+    new RegExp(`^export interface ${name}\\b[^{]*\\{\\n(.*?)^\\}`, 'gms'),
+  )
   return [...bodies].flatMap(([, body]) => [...body.matchAll(/^ {2}(?:readonly )?(\w+)[?:(<]/gm)].map(([, one]) => one))
 }
 

@@ -1,6 +1,6 @@
 // The names in the package's types: `Admin.createTopics(0).topics` is a field of the first argument,
 // `Admin.listGroups().groups` one of the result, and `ClusterOptions.profile = lab` a value.
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parsers } from 'prettier/plugins/typescript'
 
@@ -11,7 +11,10 @@ const DEPTH_MAX = 3
 export async function typeNames(root) {
   const declarations = new Map()
   const exported = []
-  for (const file of ['index.d.ts', 'events.d.ts', 'amqp.d.ts', 'devtools.d.ts']
+  // Up to 0.4.0, index.d.ts had these declarations.
+  const folder = join(root, 'www/sdk/types')
+  const parts = existsSync(folder) ? readdirSync(folder).map((name) => `types/${name}`) : []
+  for (const file of ['index.d.ts', ...parts, 'events.d.ts', 'amqp.d.ts', 'devtools.d.ts']
     .map((name) => join(root, 'www/sdk', name))
     .filter(existsSync)) {
     const { body } = await parsers.typescript.parse(

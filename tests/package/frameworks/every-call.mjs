@@ -13,7 +13,7 @@ const partitions = [{ partition: 0, offset: '0' }]
 
 /** The declared functions and methods that take an object or an array, as `Interface.method`. */
 function declaredCalls() {
-  const source = read('www/sdk/index.d.ts') + read('www/sdk/amqp.d.ts')
+  const source = read('dist/sdk/index.d.ts') + read('dist/sdk/amqp.d.ts')
   const owners =
     /^export interface (Cluster|Kafka|Admin|Producer|Transaction|(?:Share)?Consumer|Table|Upstream|Queues)\b[^{]*\{\n(.*?)^\}/gms
   const callsIn = (text, start, owner) =>

@@ -1,0 +1,69 @@
+// Faults that a test injects into a cluster.
+
+/** What happens to the next requests of clients. It has exactly one of `error`, `delayMs` and `loseResponse`. */
+export interface Fault {
+  /** The name of a Kafka API, such as 'Produce'. */
+  api: string
+  /** Only requests that name this topic. */
+  topic?: string
+  /** Only requests that name this partition, of `topic` or of any topic. Other partitions don't get the `error`. */
+  partition?: number
+  /** Only requests that name this group. Other groups in a batched request don't get the `error`. */
+  groupId?: string
+  /** Only requests of this client. */
+  clientId?: string
+  /** Only requests to this broker. */
+  broker?: number
+  /** How many requests, over all brokers: 1 (default) to 1,000,000. */
+  count?: number | 'always'
+  /** The request is not carried out, and all that it names gets this error, such as 'NOT_ENOUGH_REPLICAS'. */
+  error?: string
+  /** The request is carried out, and its response comes this much later. */
+  delayMs?: number
+  /** The request is carried out, and the connection closes in place of the response. */
+  loseResponse?: boolean
+}
+
+/** A request that a fault has hit, with the first of its groups, topics and partitions that matched. */
+export interface FaultHit {
+  broker: number
+  clientId: string
+  groupId?: string
+  topic?: string
+  partition?: number
+}
+
+export interface FaultStatus {
+  /** False once the fault is used up or cleared. */
+  pending: boolean
+  /** How many requests it has hit. */
+  hitCount: number
+  /** The first 50 of them. */
+  hits: FaultHit[]
+}
+
+export interface FiredOptions {
+  /** The number of hits to wait for, since the fault was injected. Default 1. */
+  count?: number
+  /** In ms. Default 30,000. */
+  timeout?: number
+  signal?: AbortSignal
+}
+
+/** The result of `injectFault`. */
+export interface InjectedFault {
+  /**
+   * Resolves when the fault has fired, at once if it already has. Rejects after the timeout, or if the fault is cleared
+   * or the cluster is closed first.
+   */
+  fired(options?: FiredOptions): Promise<FaultStatus>
+  status(): FaultStatus
+  /** Removes this fault. */
+  clear(): void
+}
+
+export interface LinkFaults {
+  cut?: boolean
+  delayMs?: number
+  lossRatio?: number
+}

@@ -1,0 +1,97 @@
+// The object that creates clients, their common options, and tables.
+import type { Admin, AdminOptions } from './admin.js'
+import type { Consumer, ConsumerOptions, Decode, Value } from './consumer.js'
+import type { Port } from './port.js'
+import type { Producer, ProducerOptions } from './producer.js'
+import type { ShareConsumer, ShareConsumerOptions } from './share.js'
+
+/** Call this in a dedicated, shared or service worker, with the port from `cluster.lend()`. */
+export function clientOf(port: Port): Promise<{ kafka(options?: KafkaOptions): Kafka }>
+
+export interface RetryOptions {
+  /** How often a failing handler is retried for a record before the consumer crashes. Default 5. */
+  retries?: number
+  /** The first pause, in ms; default 300. */
+  initialRetryTime?: number
+  /** The longest pause, in ms; default 30000. */
+  maxRetryTime?: number
+  /** Fraction by which each pause varies at random; default 0.2. */
+  factor?: number
+  /** Factor by which each pause is longer than the previous one; default 2. */
+  multiplier?: number
+  /** Called after a crash from which the consumer could restart. It restarts if this resolves with true. */
+  restartOnFailure?: (error: Error) => Promise<boolean>
+}
+export interface LogEntry {
+  namespace: string
+  /** One of `logLevel`. */
+  level: number
+  label: string
+  log: { timestamp: string; logger: string; message: string; [field: string]: any }
+}
+export interface Logger {
+  error(message: string, extra?: object): void
+  warn(message: string, extra?: object): void
+  info(message: string, extra?: object): void
+  debug(message: string, extra?: object): void
+  namespace(name: string): Logger
+  setLogLevel(level: number): void
+}
+export interface KafkaOptions {
+  clientId?: string
+  requestTimeout?: number
+  /** One of `logLevel`; default WARN. */
+  logLevel?: number
+  /** Where log entries go; default: the console. */
+  logCreator?: (level: number) => (entry: LogEntry) => void
+  /** For handlers of consumers. Requests are always retried until their deadline. */
+  retry?: RetryOptions
+}
+/** Creates clients with the API of kafkajs 2.2. See docs/brokers/kafka.md for the differences. */
+export interface Kafka {
+  admin(options?: AdminOptions): Admin
+  producer(options?: ProducerOptions): Producer
+  consumer<T = any>(options: ConsumerOptions<T> & { decode: 'json' }): Consumer<T>
+  consumer<T = Value>(options: ConsumerOptions<T>): Consumer<T>
+  shareConsumer<T = any>(options: ShareConsumerOptions<T> & { decode: 'json' }): ShareConsumer<T>
+  shareConsumer<T = Value>(options: ShareConsumerOptions<T>): ShareConsumer<T>
+  /** Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See docs/browser/frameworks.md. */
+  table<T = any>(options: TableOptions<T> & { decode: 'json' }): Table<T>
+  table<T = Value>(options: TableOptions<T>): Table<T>
+  /**
+   * The clients' logger. At `logLevel.DEBUG`, it logs the API, version, correlation id and size of every request and
+   * response.
+   */
+  logger(): Logger
+}
+
+export interface TableOptions<T = Value> {
+  /** It must exist. With `cleanup.policy=compact` the brokers keep the latest value of each key, however old. */
+  topic: string
+  /** A record that can't be decoded is logged and skipped. */
+  decode?: Decode<T>
+  /** Closes the table. */
+  signal?: AbortSignal
+}
+/** The state of a table at one moment. It never changes. */
+export interface TableSnapshot<T = Value> {
+  /** The latest value by key, as UTF-8 text. A value of null deletes its key. Empty until `isReady`. */
+  readonly rows: ReadonlyMap<string, T>
+  /** True when the table has read what the topic had at the start, up to the first open transaction. */
+  readonly isReady: boolean
+  /** Why the table has stopped by itself; null if it has not. */
+  readonly error: Error | null
+}
+/** A store for Svelte (`$table.rows`) and React (`useSyncExternalStore(table.subscribe, table.getSnapshot)`). */
+export interface Table<T = Value> extends AsyncDisposable {
+  /** Resolves when `isReady` becomes true. Rejects if the table stops before that. */
+  readonly ready: Promise<void>
+  /** Returns the same object until the table changes. */
+  getSnapshot: () => TableSnapshot<T>
+  /** Calls the listener at once, and after changes. Returns a function that removes the listener. */
+  subscribe: (listener: (snapshot: TableSnapshot<T>) => void) => () => void
+  /** Stops reading. The rows stay as they are. */
+  close(): Promise<void>
+}
+
+export const logLevel: { NOTHING: 0; ERROR: 1; WARN: 2; INFO: 4; DEBUG: 5 }

@@ -1,0 +1,80 @@
+// The outbox, which forwards records to another cluster.
+import type { KafkaMessage } from './consumer.js'
+
+export interface UpstreamOptions {
+  topic: string
+  /**
+   * Takes records of one key to the server. If it resolves with an HTTP response, the records are delivered when that is
+   * a 2xx, not redirected, and no page of HTML. Other results count as delivered, except `false` and errors. See
+   * docs/browser/outbox.md.
+   *
+   * Throw a `RejectError` for records that the server will never accept: they become dead letters. After any
+   * other error, the records are sent again.
+   *
+   * `signal` is aborted after `timeout`. Pass it on to `fetch`.
+   */
+  send: (records: UpstreamRecord[], context: { signal: AbortSignal }) => unknown
+  /** Pauses between tries, as in `RetryOptions`, but from 1 s to 5 min. */
+  retry?: {
+    /** How often a record is sent again before it becomes a dead letter. Default: without a limit. */
+    retries?: number
+    initialRetryTime?: number
+    maxRetryTime?: number
+    factor?: number
+    multiplier?: number
+  }
+  /**
+   * Gets the records that the server will not accept, with headers that say why. Default: `dlq.` and the topic's name.
+   */
+  deadLetterTopic?: string
+  /** The most records of one call of `send`; default 100. */
+  maxRecords?: number
+  /** The most calls of `send` at the same time, each for another key; default 4. */
+  concurrency?: number
+  /** The time for one call of `send`, in ms; default 30000. */
+  timeout?: number
+  /** Asks the browser not to clear this site's storage by itself; default true. Firefox asks the user. */
+  persist?: boolean
+  /** Stops the outbox when it is aborted. */
+  signal?: AbortSignal
+}
+export interface UpstreamRecord extends KafkaMessage {
+  /**
+   * The same at each try, and different from any other record's, also of other users: the server can use it to ignore
+   * what it has.
+   */
+  id: string
+  /** How often the record was sent before, also before a reload. */
+  tries: number
+}
+export interface UpstreamState {
+  /** True in the tab that sends. */
+  isActive: boolean
+  /** The records that the server does not have yet, in every tab. */
+  waiting: number
+  /** Those of them that were sent without success. */
+  failing: number
+  /** By this tab, since it has called `upstream`. */
+  delivered: number
+  /** By this tab, since it has called `upstream`. */
+  deadLetters: number
+  /** Why this tab's last call of `send` failed; null after a success. */
+  error: Error | null
+  /** Until when the server has asked to wait (Retry-After), in ms since the Unix epoch; otherwise null. */
+  retryAt: number | null
+  /** True if the browser will not clear the records by itself. */
+  persisted: boolean
+}
+/** It is a store for React's `useSyncExternalStore` and for Svelte. */
+export interface Upstream extends AsyncDisposable {
+  readonly topic: string
+  readonly deadLetterTopic: string
+  /** The same object until something changes. */
+  readonly getSnapshot: () => UpstreamState
+  /** Calls the listener soon after each change, and once at the beginning. Returns a function that removes it. */
+  readonly subscribe: (listener: (state: UpstreamState) => void) => () => void
+  /** Sends what waits at once, whichever tab sends, also before `retryAt`: for a button, or after a login. */
+  readonly tryNow: () => void
+  /** Waits for running calls of `send`, and lets another tab continue. The records stay in the topic. */
+  stop(): Promise<void>
+}
