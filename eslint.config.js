@@ -109,6 +109,21 @@ export default [
       ],
     },
   },
+  {
+    files: ['tests/**'],
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        {
+          // Node takes a string in the second place for the assertion's message.
+          selector:
+            "CallExpression[callee.object.name='assert'][callee.property.name=/^(rejects|throws)$/]" +
+            ":matches([arguments.length=1], [arguments.1.value=type(string)], [arguments.1.type='TemplateLiteral'])",
+          message: 'accepts any error: pass a pattern or an object that describes the expected one',
+        },
+      ],
+    },
+  },
   { files: ['examples/jest/**'], languageOptions: { globals: globals.jest } },
   {
     files: ['www/js/views/**', 'www/js/shell/**'],

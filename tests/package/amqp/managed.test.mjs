@@ -97,7 +97,7 @@ testMore('each missing permission is named, and topics that exist need none to c
   const channel = await channelOf(t, await start())
   await channel.assertQueue('events', STREAM)
   await channel.assertQueue('work', { arguments: { 'x-kafka-topic': 'events' } })
-  await assert.rejects(publish(channel, 'events', ['denied']))
+  await assert.rejects(publish(channel, 'events', ['denied']), /message nacked/)
   for (const operation of ['Read', 'Write']) await warned(new RegExp(`${operation} on the topic events`))
   await publish(channel, 'work', numbers(3))
   await warned(/shrinks only if it is compacted.* Delete on the topic __queues/)

@@ -10,6 +10,8 @@ import { TabmqOptionError, TabmqStartError, joinCluster } from '../../../dist/sd
 import { defer, freePorts, fromRoot, open, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import {
+  CHANNEL_CLOSED,
+  HUNG_UP,
   DEFINITIONS,
   ONE_BROKER,
   channelOf,
@@ -44,7 +46,7 @@ test('confirmed messages survive kill and start, and a listener sees each state 
     status: 503,
     body: { error: 'service_unavailable', reason: 'the queue server is killed' },
   })
-  await assert.rejects(channelOf(t, queues))
+  await assert.rejects(channelOf(t, queues), HUNG_UP)
   await queues.start()
   assert.deepEqual(await counts(queues), { orders: 3 })
   const again = await channelOf(t, queues)
@@ -150,7 +152,7 @@ testMore('a server that runs out of memory starts again with its durable message
   while (queues.state !== 'failed') {
     const channel = await channelOf(t, queues)
     await channel.assertQueue('scratch', { durable: false })
-    await assert.rejects(publish(channel, 'scratch', Array(16).fill('x'.repeat(1 << 20))))
+    await assert.rejects(publish(channel, 'scratch', Array(16).fill('x'.repeat(1 << 20))), CHANNEL_CLOSED)
     await until(
       'it runs or has failed',
       async () => (await queues.api('GET', '/api/vhosts')).status === 200 || queues.state === 'failed',
@@ -180,7 +182,7 @@ testMore('a server whose journal is deleted starts again, empty', async (t) => {
     .kafka()
     .admin()
     .deleteTopics({ topics: ['__queues'] })
-  await assert.rejects(publish(channel, 'orders', ['lost']))
+  await assert.rejects(publish(channel, 'orders', ['lost']), CHANNEL_CLOSED)
   await until('it runs again', async () => (await queues.api('GET', '/api/vhosts')).status === 200)
   assert.deepEqual(await counts(queues), {})
 })
@@ -228,7 +230,7 @@ testMore(
     await publish(channel, 'orders', texts)
     const second = await openQueues({ journal: [journal] })
     defer(t, () => second.close())
-    await assert.rejects(publish(channel, 'orders', ['late']))
+    await assert.rejects(publish(channel, 'orders', ['late']), CHANNEL_CLOSED)
     await until('the first has failed', () => first.state === 'failed')
     assert.match(first.reason, /another queue server has the journal/)
     assert.deepEqual(await drain(await channelOf(t, second), 'orders'), texts)

@@ -9,6 +9,11 @@ import { defer, fromRoot, open } from '../../support/node.mjs'
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {import('../../../www/sdk/amqp.js').Queues} Queues */
 
+/** amqplib's errors for a publish without a confirm, whether the channel closes before or after it is sent. */
+export const CHANNEL_CLOSED = /channel closed$/i
+/** amqplib's errors if the server hangs up before the handshake. With unread bytes, its system resets the connection. */
+export const HUNG_UP = /Socket closed abruptly during opening handshake|ECONNRESET|EPIPE/
+
 export const ONE_BROKER = { brokers: 1, config: {} }
 export const DEFINITIONS = {
   queues: [{ name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: {} }],

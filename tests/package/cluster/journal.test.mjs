@@ -42,6 +42,7 @@ for (const [sends, engine] of /** @type {const} */ ([
       await call(page, 'start', 'orders')
       await assert.rejects(
         page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', globalThis.report)),
+        /browser has been closed|Target (closed|crashed)/,
       )
       assert.ok(reports > sends)
 

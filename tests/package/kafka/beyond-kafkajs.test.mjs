@@ -166,7 +166,7 @@ test('a producer that waits for a partition without a leader says so in the log'
   await producer.send({ topic: 'orders', messages })
   const { topics } = await kafka.admin().fetchTopicMetadata({ topics: ['orders'] })
   await cluster.kill(topics[0].partitions[0].leader)
-  const late = assert.rejects(producer.send({ topic: 'orders', messages }))
+  const late = assert.rejects(producer.send({ topic: 'orders', messages }), /The producer was disconnected/)
   const reason = /^Records for orders-0 have waited for \d+ s: (LEADER_NOT_AVAILABLE|no leader has answered)\./
   await until('the log says why', () => said.some(({ log }) => reason.test(log.message)))
   await producer.disconnect({ force: true })

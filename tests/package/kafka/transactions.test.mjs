@@ -70,8 +70,10 @@ test(
     const { kafka, results } = await start(t)
     const producer = kafka.producer({ transactionalId: 'a' })
     const first = await producer.transaction()
+    // The abort ends the retries, also while the group's coordinator is still starting.
+    const refusal = { type: /UNKNOWN_TOPIC_OR_PARTITION|COORDINATOR/ }
     await Promise.all([
-      assert.rejects(first.sendOffsets({ consumerGroupId: 'g', topics: offsets('none') })),
+      assert.rejects(first.sendOffsets({ consumerGroupId: 'g', topics: offsets('none') }), refusal),
       first.abort(),
     ])
     const second = await producer.transaction()
@@ -136,7 +138,7 @@ test('after a send has timed out in flight, the next transaction works', async (
   const first = await producer.transaction()
   await first.send(record('first'))
   await cluster.pause(1)
-  await assert.rejects(first.send({ ...record('late'), timeout: 100 }))
+  await assert.rejects(first.send({ ...record('late'), timeout: 100 }), { name: 'KafkaJSRequestTimeoutError' })
   await cluster.resume(1)
   await first.abort()
   const second = await producer.transaction()
@@ -152,7 +154,7 @@ test('a commit that has timed out takes no more records, and an abort says if it
   const transaction = await kafka.producer({ transactionalId: 'a', deliveryTimeout: 2000 }).transaction()
   await transaction.send(record('first'))
   await cluster.pause(1)
-  await assert.rejects(transaction.commit())
+  await assert.rejects(transaction.commit(), { name: 'KafkaJSRequestTimeoutError' })
   await assert.rejects(transaction.send(record('late')), /no open transaction/)
   await cluster.resume(1)
   // A broker that has just woken up may refuse the commit.

@@ -226,7 +226,10 @@ testMore('a run that was suspended stops when another has taken over', async (t)
   assert.deepEqual([await other.admin.fetchTopicOffsets('__queues')], ends)
 
   const half = await side(t)
-  await assert.rejects(migrate({ from: source.cluster, to: half.cluster, ...interruptedAt('queues', 'copying') }))
+  await assert.rejects(
+    migrate({ from: source.cluster, to: half.cluster, ...interruptedAt('queues', 'copying') }),
+    /killed/,
+  )
   const { conflicts } = await migrate({ from: half.cluster, to: source.cluster, dryRun: true })
   assert.match(textsOf(conflicts), /the source has only a part of it/)
 })

@@ -5,6 +5,7 @@ import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { TabmqListenError, TabmqOptionError } from '../../../dist/sdk/node.js'
 import { freePorts, open, socketTo, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { HUNG_UP } from '../amqp/tools.mjs'
 import { api, client, listening, take, takenPort } from './queue-tools.mjs'
 
 test('amqplib publishes and consumes through the port, until the cluster closes it with a reason', async (t) => {
@@ -57,7 +58,7 @@ testMore('the ports stay open while the queue server is killed, and after a rese
   const queues = await openQueues(cluster)
   await queues.kill()
   await closed
-  await assert.rejects(client(t, amqpUrl))
+  await assert.rejects(client(t, amqpUrl), HUNG_UP)
   assert.equal((await api(managementUrl, 'overview')).status, 503)
   await queues.start()
   assert.equal((await (await client(t, amqpUrl)).channel.checkQueue('orders')).messageCount, 1)

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import WebSocket from 'ws'
 import { freePorts, gateway, open, tabmq, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { HUNG_UP } from '../amqp/tools.mjs'
 import { DEFINITIONS, api, client, fileOf, serving, take, takenPort } from './queue-tools.mjs'
 
 const JSON_TEXT = JSON.stringify(
@@ -153,7 +154,7 @@ test('attach leads both ports to the queues of one page after another', async (t
   await closed
   await until('the command has a new address', () => url() !== used)
   assert.equal((await api(managementUrl, 'overview')).status, 503)
-  await assert.rejects(client(t, amqpUrl))
+  await assert.rejects(client(t, amqpUrl), HUNG_UP)
   await cluster.attach(url())
   assert.equal((await (await client(t, amqpUrl)).channel.checkQueue('orders')).messageCount, 1)
 })
@@ -165,7 +166,7 @@ testMore('attach says that a page without queues is older, and stays attached to
   assert.equal(version, 1)
   page.send(JSON.stringify({ type: 'ready' }))
   await until('the command warns', () => printed.err.includes('this page has an older tabmq, without queues'))
-  await assert.rejects(client(t, queues.amqpUrl))
+  await assert.rejects(client(t, queues.amqpUrl), HUNG_UP)
   assert.equal(page.readyState, WebSocket.OPEN)
   page.close()
 })

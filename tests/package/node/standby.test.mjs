@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { defer, freePorts, fromRoot, open, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
-import { channelOf, counts, drain, publish, statesOf } from '../amqp/tools.mjs'
+import { CHANNEL_CLOSED, HUNG_UP, channelOf, counts, drain, publish, statesOf } from '../amqp/tools.mjs'
 import { client, fileOf, take, takenPort } from './queue-tools.mjs'
 import { killRepeatedly, server } from './standby-tools.mjs'
 
@@ -83,7 +83,7 @@ testMore('a standby has closed ports, and one that was stopped and replaced wait
   channel.sendToQueue('orders', Buffer.from('transient'))
   const confirms = channel.waitForConfirms()
   process.kill(Number(first.child.pid), 'SIGCONT')
-  await assert.rejects(confirms)
+  await assert.rejects(confirms, CHANNEL_CLOSED)
   await closed
   await until('it waits again', () => first.status().endsWith(`(port ${port + 1}) is active`))
   await assert.rejects(client(t, first.url()), /ECONNREFUSED/)
@@ -100,7 +100,7 @@ testMore('a standby whose journal is deleted says why it starts again', async (t
     .kafka()
     .admin()
     .deleteTopics({ topics: ['__queues'] })
-  await assert.rejects(publish(channel, 'orders', ['one']))
+  await assert.rejects(publish(channel, 'orders', ['one']), CHANNEL_CLOSED)
   await until('it says why', () => /starts again, because .* or it was deleted/.test(active.printed.err))
 })
 
@@ -134,7 +134,7 @@ test('openQueues with standby waits, takes over, and waits again', async (t) => 
   const second = await queuesOn(t, { journal, standby: true, definitions })
   assert.deepEqual([second.state, second.reason], ['standby', 'another queue server is active'])
   assert.equal((await second.api('GET', '/api/overview')).status, 503)
-  await assert.rejects(channelOf(t, second))
+  await assert.rejects(channelOf(t, second), HUNG_UP)
   await assert.rejects(openQueues({ journal, definitions: { queues: [{ name: 'q', vhost: 'misspelt' }] } }), {
     name: 'TabmqOptionError',
     message: /^definitions: queues\[0\] 'q': there is no virtual host/,

@@ -128,7 +128,7 @@ test('a page of --ui can have 10,000 connections', async (t) => {
 
 test('a joined page whose message is too large learns the limit', async (t) => {
   const joined = await joinCluster(await (await oneBroker(t)).ui())
-  await assert.rejects(joined.attach('x'.repeat(300_000)))
+  await assert.rejects(joined.attach('x'.repeat(300_000)), { name: 'KafkaJSConnectionError' })
   assert.match(joined.closed.reason.message, /a message can have 262144 bytes at most/)
 })
 

@@ -105,7 +105,10 @@ test('a user name is escaped, and each login has its own nonce', async (t) => {
   const [broker] = await (await open(t, { brokers: 1, config: {} })).listen()
   const { address, tokens } = await falseBroker(t, broker, { final: () => 'e=unknown-user' })
   for (const _ of [1, 2])
-    await assert.rejects(connectKafka({ brokers: [address], sasl: { ...sasl, username: 'a=b,c' } }))
+    await assert.rejects(
+      connectKafka({ brokers: [address], sasl: { ...sasl, username: 'a=b,c' } }),
+      /failed: unknown-user$/,
+    )
   const firsts = tokens.filter((token) => token.startsWith('n,,n=a=3Db=2Cc,r='))
   assert.ok(firsts.length >= 2)
   assert.equal(new Set(firsts).size, firsts.length)

@@ -80,7 +80,7 @@ for (const { version, features } of RELEASES)
       /** @type {Buffer[]} */ const caught = []
       catchProduce = (request) => caught.push(request)
       const sent = transaction.send({ topic: 'late', messages: [{ value: 'late' }], timeout: 1000 })
-      await assert.rejects(sent).finally(() => (catchProduce = null))
+      await assert.rejects(sent, { name: 'KafkaJSRequestTimeoutError' }).finally(() => (catchProduce = null))
       await transaction.abort()
       const socket = connect(Number(broker.split(':')[1]), '127.0.0.1')
       socket.write(caught[0])

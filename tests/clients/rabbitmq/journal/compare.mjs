@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { connectKafka } from '../../../../dist/sdk/node.js'
-import { channelOf, drain, numbers, publish } from '../../../package/amqp/tools.mjs'
+import { CHANNEL_CLOSED, channelOf, drain, numbers, publish } from '../../../package/amqp/tools.mjs'
 import { startKafka } from '../../../support/apache.mjs'
 import { defer, until } from '../../../support/node.mjs'
 
@@ -24,7 +24,7 @@ test('the queue server works with Apache Kafka', { timeout: 300_000 }, async (t)
   const fenced = await channelOf(t, first)
   await publish(fenced, 'orders', texts)
   const second = await open()
-  await assert.rejects(publish(fenced, 'orders', ['late']))
+  await assert.rejects(publish(fenced, 'orders', ['late']), CHANNEL_CLOSED)
   assert.deepEqual(await drain(await channelOf(t, second), 'orders'), texts)
   const start = async () => Number((await kafka.admin().fetchTopicOffsets('__queues'))[0].low)
   await until('the journal is trimmed', async () => (await start()) > 100)

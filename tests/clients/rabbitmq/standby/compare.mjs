@@ -1,7 +1,7 @@
 // Standby queue servers on Apache Kafka with three brokers, SASL and ACLs.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { publish } from '../../../package/amqp/tools.mjs'
+import { CHANNEL_CLOSED, publish } from '../../../package/amqp/tools.mjs'
 import { client, fileOf } from '../../../package/node/queue-tools.mjs'
 import { killRepeatedly, server } from '../../../package/node/standby-tools.mjs'
 import { startManagedKafka } from '../../../support/apache.mjs'
@@ -62,7 +62,7 @@ test('standby queue servers work with Apache Kafka', { timeout: 600_000 }, async
     channel.sendToQueue('orders', Buffer.from('transient'))
     const confirms = channel.waitForConfirms()
     process.kill(Number(active.child.pid), 'SIGCONT')
-    await assert.rejects(confirms)
+    await assert.rejects(confirms, CHANNEL_CLOSED)
     await until('the old server waits', () => active.status().endsWith(') is active'))
     const stoppedAt = performance.now()
     standby.child.kill('SIGINT')

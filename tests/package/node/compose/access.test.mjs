@@ -461,7 +461,8 @@ testMore('a RabbitMQ with only TLS gets no plain port, and checks client certifi
   assert.deepEqual(rows, [['mq AMQP', at['mq AMQP'], 'guest', 'with client certificates']])
   const connect = (pair) => amqplib.connect(`amqps://${at['mq AMQP']}`, { ca: server.cert, ...pair })
   await (await connect(own)).close()
-  for (const pair of [{}, other]) await assert.rejects(connect(pair))
+  for (const pair of [{}, other])
+    await assert.rejects(connect(pair), /alert certificate required|Socket closed abruptly|ECONNRESET|EPIPE/)
 })
 
 test('the command ends if no port opens, or if the definitions are too large', async (t) => {
