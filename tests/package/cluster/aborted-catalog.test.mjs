@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { openChromium, startSite } from '../../support/browser.mjs'
 import { testMore } from '../../support/tiers.mjs'
+import { openBlank } from './tools.mjs'
 
 testMore('an aborted write of the catalog is not taken for a full quota', async (t) => {
-  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/pages/blank.html`)
+  const { page } = await openBlank(t)
   const message = await page.evaluate(async (url) => {
     const { put } = IDBObjectStore.prototype
     IDBObjectStore.prototype.put = function (...row) {

@@ -1,14 +1,12 @@
 // Invalid input gets Kafka's errors as typed exceptions. Also: storage and workers that fail.
 import assert from 'node:assert/strict'
-import { openChromium, startSite } from '../../support/browser.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { openBlank } from './tools.mjs'
 
 const scenario = '/pages/scenario.js'
 
 testMore('what Kafka refuses is refused with its error, typed', { timeout: 180_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const { page } = await openBlank(t)
   const errors = await page.evaluate(async (scenario) => {
     const { errorOf, open } = await import(scenario)
     const cluster = await open({
@@ -80,9 +78,7 @@ testMore('what Kafka refuses is refused with its error, typed', { timeout: 180_0
 })
 
 test('storage that refuses is reported, and nothing is acked', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const { page } = await openBlank(t)
   const error = await page.evaluate(async (scenario) => {
     const { errorOf, open } = await import(scenario)
     // Like a private mode without IndexedDB.
@@ -96,9 +92,7 @@ test('storage that refuses is reported, and nothing is acked', { timeout: 120_00
 })
 
 test('a worker that fails to start rejects createCluster with the reason', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const { page } = await openBlank(t)
   const errors = await page.evaluate(async (scenario) => {
     const { errorOf, open } = await import(scenario)
     return {
@@ -113,9 +107,7 @@ test('a worker that fails to start rejects createCluster with the reason', { tim
 })
 
 test('bytes that are not Kafka close the connection, and the broker goes on', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const { page } = await openBlank(t)
   const outcome = await page.evaluate(async (scenario) => {
     const { open } = await import(scenario)
     const cluster = await open({ brokers: 1, storage: 'memory', config: {} })
@@ -147,9 +139,7 @@ testMore(
   'a client that stops reading is sent 100 kB and one response, and the rest when it reads on',
   { timeout: 120_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     const seen = await page.evaluate(async (scenario) => {
       const { open } = await import(scenario)
       const cluster = await open({ brokers: 1, storage: 'memory', config: {} })

@@ -1,7 +1,7 @@
 // Brokers are added and removed, and partitions moved, while records are written and read.
 import assert from 'node:assert/strict'
-import { openChromium, startSite } from '../../support/browser.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { openBlank } from './tools.mjs'
 
 const scenario = '/pages/scenario.js'
 
@@ -9,9 +9,7 @@ test(
   'a broker is added, gets partitions and leaves again under load, and every acked record is there once',
   { timeout: 240_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     const outcome = await page.evaluate(async (scenario) => {
       const { flights, open, produceAll, readAll } = await import(scenario)
       const cluster = await open()
@@ -81,9 +79,7 @@ testMore(
   'a cluster opens with the brokers that were added, whatever number it was created with',
   { timeout: 120_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     await page.evaluate(async (scenario) => {
       const { open } = await import(scenario)
       const cluster = await open({ brokers: 1, config: {} })
@@ -123,9 +119,7 @@ testMore(
 )
 
 testMore('what can not leave is told why, and nothing changes', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const { page } = await openBlank(t)
   const outcome = await page.evaluate(async (scenario) => {
     const { open } = await import(scenario)
     const cluster = await open({ brokers: 4, storage: 'memory' })
@@ -178,9 +172,7 @@ testMore(
   'in a cluster in memory, brokers that were killed or stopped start with what they had stored, even if none ran in between',
   { timeout: 120_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     const outcome = await page.evaluate(async (scenario) => {
       const { open } = await import(scenario)
       const cluster = await open({ storage: 'memory', profile: 'lab' })
@@ -217,9 +209,7 @@ testMore(
 )
 
 testMore('metrics count what was produced, and tell of a broker that is away', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const { page } = await openBlank(t)
   const outcome = await page.evaluate(async (scenario) => {
     const { leaderOf, open } = await import(scenario)
     const cluster = await open({ storage: 'memory' })
@@ -275,9 +265,7 @@ testMore(
   'a broker whose storage does not answer is given up in time, with a reason, and starts once it does',
   { timeout: 120_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     await page.clock.install()
     await page.evaluate(async (scenario) => {
       const [{ open }, { hold }] = await Promise.all([import(scenario), import('/pages/hold.js')])
@@ -321,12 +309,8 @@ testMore(
   'connections to a broker that went silent close when it is back, in every tab',
   { timeout: 120_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const [page, joined] = [
-      await browser.open(`${site.url}/pages/blank.html`),
-      await browser.open(`${site.url}/pages/blank.html`),
-    ]
+    const { browser, page } = await openBlank(t)
+    const joined = await browser.open(page.url())
     for (const each of [page, joined]) {
       await each.evaluate(async (scenario) => {
         const { open } = await import(scenario)

@@ -1,7 +1,7 @@
 // The package alone, as in an app that has copied dist/sdk/ into its site.
 import assert from 'node:assert/strict'
-import { openChromium, startSite } from '../../support/browser.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { openBlank } from './tools.mjs'
 
 const scenario = '/pages/scenario.js'
 
@@ -9,9 +9,7 @@ test(
   '20,000 flights are each read once and in key order after the leader was killed and the page reloaded',
   { timeout: 240_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     const acked = await page.evaluate(async (scenario) => {
       const { flights, leaderOf, open, produceAll } = await import(scenario)
       const cluster = await open()
@@ -40,9 +38,7 @@ test(
 )
 
 test('a group goes on where it committed after a reload', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const { page } = await openBlank(t)
   const consume = (values) =>
     page.evaluate(
       async ({ scenario, values }) => {
@@ -78,9 +74,7 @@ test(
   'two consumers of a group share the partitions, and one takes over when the other leaves',
   { timeout: 120_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     const outcome = await page.evaluate(async (scenario) => {
       const { open } = await import(scenario)
       const cluster = await open({ storage: 'memory' })
@@ -116,9 +110,7 @@ test(
 )
 
 testMore('a stopped broker hands over its leaderships and comes back in sync', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const { page } = await openBlank(t)
   const outcome = await page.evaluate(async (scenario) => {
     const { leaderOf, open } = await import(scenario)
     const cluster = await open()
@@ -148,9 +140,7 @@ testMore(
   "each codec, the producer's or the topic's, gives back what was sent, and no other is taken",
   { timeout: 120_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     const outcome = await page.evaluate(async (scenario) => {
       const { open } = await import(scenario)
       const { CompressionTypes } = await import('/sdk/index.js')

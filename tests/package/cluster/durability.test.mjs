@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { ENGINES, openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { killerOf } from '../../support/processes.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { openBlank } from './tools.mjs'
 
 const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 2)
 
@@ -97,9 +98,7 @@ for (const engine of ENGINES)
     `with the quota used up producers wait and consumers go on; when space is freed producing resumes (${engine})`,
     { timeout: 180_000 },
     async (t) => {
-      const site = await startSite(t)
-      const browser = await openWholeChromium(t, { engine })
-      const page = await browser.open(`${site.url}/pages/blank.html`)
+      const { site, browser, page } = await openBlank(t, { engine }, openWholeChromium)
       const devtools = await browser.context.newCDPSession(page)
       // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.
       await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 12_000_000 })

@@ -1,7 +1,7 @@
 // A broker sends a client that stops reading only one more response, not all that it has requested.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openChromium, startSite } from '../../support/browser.mjs'
+import { openBlank } from './tools.mjs'
 
 const scenario = '/pages/scenario.js'
 
@@ -9,9 +9,7 @@ test(
   'a broker sends a reader that stops one response ahead, and the rest when it reads on',
   { timeout: 120_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     const counts = await page.evaluate(async (scenario) => {
       const { open } = await import(scenario)
       const cluster = await open({ brokers: 1, storage: 'memory', config: {} })

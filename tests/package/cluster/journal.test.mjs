@@ -1,8 +1,9 @@
 // Records in the brokers' journals survive a killed browser and a full disk.
 import assert from 'node:assert/strict'
-import { ENGINES, openChromium, openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { ENGINES, openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { killerOf } from '../../support/processes.mjs'
 import { testMore } from '../../support/tiers.mjs'
+import { openBlank } from './tools.mjs'
 
 const LONG = { timeout: 360_000 }
 const call = (page, name, ...args) =>
@@ -58,8 +59,7 @@ for (const engine of ENGINES)
     `a broker reports a damaged entry of its journal, also the last one, and gets the records again (${engine})`,
     LONG,
     async (t) => {
-      const [site, browser] = [await startSite(t), await openChromium(t, { engine })]
-      const page = await browser.open(`${site.url}/pages/blank.html`)
+      const { page } = await openBlank(t, { engine })
       await call(page, 'start', 'orders')
       await page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', (acked) => acked < 800))
       await call(page, 'kill', 1)
@@ -95,8 +95,7 @@ for (const megabytes of [80, 40])
     `a disk of ${megabytes} MB that many partitions have filled is read after a reload, and has room after a deletion`,
     LONG,
     async (t) => {
-      const [site, browser] = [await startSite(t), await openWholeChromium(t)]
-      const page = await browser.open(`${site.url}/pages/blank.html`)
+      const { site, browser, page } = await openBlank(t, {}, openWholeChromium)
       const devtools = await browser.context.newCDPSession(page)
       await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: megabytes * 1e6 })
       await call(page, 'start', 'first', 'second')

@@ -1,14 +1,13 @@
 // Damaged storage: the damage is found and reported with its offsets, and no wrong record is ever read.
 import assert from 'node:assert/strict'
-import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { until } from '../../support/browser.mjs'
 import { openPage } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { openBlank } from './tools.mjs'
 
 /** A page with the tools. @param {import('node:test').TestContext} t */
 async function start(t) {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const { site, browser, page } = await openBlank(t)
   await page.evaluate(async () => {
     Object.assign(globalThis, { tools: await import('/pages/recovery.js') })
   })

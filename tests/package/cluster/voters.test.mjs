@@ -1,8 +1,9 @@
 // A voter leaves the cluster. Tested in every browser, because they delete databases and terminate workers differently.
 import assert from 'node:assert/strict'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
-import { openChromium, startSite } from '../../support/browser.mjs'
+import { startSite } from '../../support/browser.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { openBlank } from './tools.mjs'
 
 const ids = (/** @type {number[]} */ list) => list.sort().join()
 
@@ -42,9 +43,7 @@ test(
   'a voter that the quorum or a topic can not do without is told why, and stays',
   { timeout: 120_000 },
   async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { page } = await openBlank(t)
     const outcome = await page.evaluate(async (scenario) => {
       const { open } = await import(scenario)
       const refused = async (work) => {
