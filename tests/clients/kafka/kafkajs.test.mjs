@@ -14,7 +14,7 @@ test(
     const outcome = await page.evaluate(async () => {
       const { open } = await import('/pages/scenario.js')
       const { Kafka, logLevel } = await import('/dist-test/kafkajs.js')
-      const cluster = await open()
+      const cluster = await open({ brokers: 1, config: {} })
       const own = cluster.kafka()
       const theirs = new Kafka({
         clientId: 'kafkajs',

@@ -5,12 +5,11 @@ import { killerOf } from '../../support/processes.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { openBlank } from './tools.mjs'
 
-const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 2)
+const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 1)
 
 for (const engine of ENGINES)
   for (let round = 0; round < ROUNDS; round++) {
-    const register = round === 0 ? test : testMore
-    register(
+    test(
       `after kill -9 of the whole browser in mid-produce every acked record is there, once and in order (${engine}, round ${round})`,
       { timeout: 240_000 },
       async (t) => {

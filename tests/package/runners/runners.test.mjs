@@ -71,9 +71,11 @@ testMore("Jest, Vitest and Sinon's timers", async (t) => {
   await copyFile(fromRoot('tests/package/runners/story.cjs'), join(cwd, 'story.cjs'))
   for (const [name, how] of Object.entries(FILES))
     await writeFile(join(cwd, name), (name.includes('jest') ? forJest : forVitest)([how[0], how[1]]))
-  await run('npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', fromRoot('dist/tabmq.tgz'), ...RUNNERS)
-  assert.match(await run('npx', '--no', '--', 'jest', '--runInBand'), /Tests: +3 passed/)
-  assert.match(await run('npx', '--no', '--', 'vitest', 'run'), /Tests +3 passed/)
+  // Without the last flag, npm reads the metadata of every optional peer, and then installs the same packages.
+  const flags = ['--no-audit', '--no-fund', '--prefer-offline', '--legacy-peer-deps']
+  await run('npm', 'install', ...flags, fromRoot('dist/tabmq.tgz'), ...RUNNERS)
+  assert.match(await run('node_modules/.bin/jest', '--runInBand'), /Tests: +3 passed/)
+  assert.match(await run('node_modules/.bin/vitest', 'run'), /Tests +3 passed/)
   const withSinon = `require('@sinonjs/fake-timers').install({ toNotFake: ['nextTick'] })
     require('./story.cjs')(require('tabmq'), require('tabmq/amqp'), () => {}).then(() => require('node:fs').writeSync(1, 'done'))`
   assert.equal(await run(process.execPath, '-e', withSinon), 'done')
