@@ -189,7 +189,7 @@ function describe(path) {
   const own = tiers.flatMap((one) => TIERS[one]).filter((register) => (imported ?? ['test']).includes(register))
   if (own.length === 0) return []
   const tests = source.match(new RegExp(`^ *(${own.join('|')})\\(`, 'gm'))?.length ?? 0
-  const hasBrowser = /\b(open(Chromium|WholeChromium|Firefox|WebKit)|BROWSERS|openTabs|runInPage)\b/.test(source)
+  const hasBrowser = /\b(open(Blank|Chromium|WholeChromium|Firefox|WebKit)|BROWSERS|openTabs|runInPage)\b/.test(source)
   const cost = /^\/\/ Takes minutes: /m.test(source) ? Number.MAX_VALUE : tests * (hasBrowser ? BROWSER_COST : 1)
   return [{ path, name, tiers, cost, hasBrowser, isAlone: /^\/\/ Runs alone: /m.test(source) }]
 }

@@ -184,7 +184,7 @@ test('a fault for a partition or a group leaves the others alone', async (t) => 
 
   await t.test('the other groups of a batched request are deleted', async () => {
     cluster.injectFault({ api: 'DeleteGroups', groupId: 'billing', error: 'GROUP_AUTHORIZATION_FAILED' })
-    await assert.rejects(admin.deleteGroups(['reading', 'billing', 'shipping']))
+    await assert.rejects(admin.deleteGroups(['reading', 'billing', 'shipping']), { name: 'KafkaJSDeleteGroupsError' })
     const left = (await admin.listGroups()).groups.map(({ groupId }) => groupId)
     assert.deepEqual(left.toSorted(), ['billing', 'sharing'])
   })
