@@ -116,12 +116,6 @@ impl CopierHost {
         })
     }
 
-    /// As `init`, for `Writes::InOwnEpoch`.
-    #[wasm_bindgen(js_name = initOwnEpoch)]
-    pub fn init_own_epoch(&self) -> Promise {
-        self.engine.done(BatchCall::Init(Writes::InOwnEpoch))
-    }
-
     /// Commits the transaction of the appends so far, together with a group's offsets in some partitions.
     pub fn commit(&self, group: String, topic: &str, partitions: Vec<i32>, offsets: Vec<f64>) -> Promise {
         let offsets = partitions.into_iter().zip(offsets_of(offsets)).collect();
@@ -138,6 +132,12 @@ impl CopierHost {
     pub fn close(&self) -> Promise {
         self.engine.done(BatchCall::Basic(CopierCall::Close))
     }
+}
+
+/// As `CopierHost::init`, for `Writes::InOwnEpoch`.
+#[wasm_bindgen(js_name = initOwnEpoch)]
+pub fn init_own_epoch(copier: &CopierHost) -> Promise {
+    copier.engine.done(BatchCall::Init(Writes::InOwnEpoch))
 }
 
 pub(super) fn offsets_of(numbers: Vec<f64>) -> impl Iterator<Item = Offset> {

@@ -1,4 +1,5 @@
 // The clients that all topics of a migration share, and the limit on their work in flight.
+import { initOwnEpoch } from '../../tabmq.js'
 import { asking, closingForMany } from '../../platform/index.js'
 import { Kafka, topicIdOf } from '../../kafka/index.js'
 import { Checkpoints } from './checkpoints.js'
@@ -53,7 +54,7 @@ export class Clients {
     this.signal.throwIfAborted()
     const producer = this.#open(this.#parts.target, this.id)
     try {
-      await asking(() => producer.initOwnEpoch())
+      await asking(() => initOwnEpoch(producer))
       return producer
     } catch (error) {
       if (error?.type !== 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED') throw error
