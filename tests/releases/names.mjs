@@ -4,7 +4,6 @@
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { rustNames } from './rust-names.mjs'
 import { typeNames } from './type-names.mjs'
 
 const LIST = fileURLToPath(new URL('names.txt', import.meta.url))
@@ -25,15 +24,14 @@ function lines() {
 export async function compare(root = ROOT) {
   const parts = [
     await typeNames(root),
-    rustNames(root),
     await flagNames(root),
     { own: [...sourceNames(root), ...(await builtNames(root))], reachable: [] },
   ]
   const present = new Set(parts.flatMap(({ own, reachable }) => [...own, ...reachable]))
   const { names } = lines()
-  const listed = new Set(names.map((name) => name.replace(/ \(only in \w+\)$/, '')))
+  const listed = new Set(names)
   return {
-    gone: names.filter((name) => listed.has(name) && !present.has(name)),
+    gone: names.filter((name) => !present.has(name)),
     unlisted: [...new Set(parts.flatMap(({ own }) => own))].filter((name) => !listed.has(name)),
   }
 }
