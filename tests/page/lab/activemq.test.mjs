@@ -1,30 +1,27 @@
 // The chapter about ActiveMQ as a learner and a teacher meet it, and senders and receivers in free play.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
-import { MOTION, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import {
-  CATALOGUES,
+  endOf,
+  enter,
+  explains,
   fromMenu,
+  lessonOf,
+  open,
   openStatement,
   overflows,
   reaches,
+  replays,
   saved,
   scrub,
   seesFlight,
+  shows,
+  standSideBySide,
   visit,
   wording,
 } from './tools.mjs'
-
-const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
-const endOf = ({ steps }, step = steps.length) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
-const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
-
-async function open(t, hash, lang = 'en') {
-  const browser = await openChromium(t, { options: MOTION })
-  return browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}${hash}`)
-}
 
 testMore('the last lesson compares the three systems by what happened', async (t) => {
   const page = await open(t, '#/lessons/which-one')
@@ -68,9 +65,7 @@ testMore('a learner takes the lessons about subscriptions, selectors and groups'
 
   await t.test('a topic gives each printer all tickets, and a term explains itself', async () => {
     await openStatement(page, 'destinations')
-    await page.focus('.lesson-text [data-term=jmsTopic]')
-    assert.ok((await page.innerText('.tip')).includes(CATALOGUES.ko.glossary.jmsTopic.text))
-    await page.keyboard.press('Escape')
+    await explains(page, 'ko', 'jmsTopic')
     await fromMenu(page, '[data-setting="1"]')
     await shows(page, 0, 1)
     await page.click('[data-do=next]')
@@ -103,8 +98,7 @@ testMore('a learner takes the lessons about subscriptions, selectors and groups'
   await t.test('groups stand beside partitions', async () => {
     await showAtEnd('message-groups', 2, 0)
     await says(page, '.lab-twins .qp-consumers', /fast2.*ann.*#1.*#3.*#4.*slow2.*ben.*#2.*#5.*#6/)
-    const [log, queue] = await Promise.all(['tabmq-picture', '.qp'].map((part) => page.locator(part).boundingBox()))
-    assert.ok(log && queue && log.x + log.width <= queue.x && queue.y + queue.height <= 720)
+    await standSideBySide(page)
   })
 })
 
@@ -116,28 +110,23 @@ testMore('senders and receivers in free play and in the editor', async (t) => {
     await page.waitForSelector('.qp.jms')
     await scrub(page, 2500)
     await page.click('[data-quick=receiver]')
-    await page.fill('dialog [name=selector]', 'price == 40')
-    await page.keyboard.press('Enter')
+    await enter(page, 'selector', 'price == 40')
     await says(page, 'dialog .lab-error', /selector: is not a selector/)
-    await page.fill('dialog [name=selector]', 'price = 40')
-    await page.keyboard.press('Enter')
+    await enter(page, 'selector', 'price = 40')
     await page.waitForSelector('dialog', { state: 'detached' })
     await scrub(page, 6000)
     await says(page, '.qp-row:has([data-node="queue:subscription://receiver-1"]) .done', /price=40/)
     await page.click('.qp-key:has-text("price = 40")')
     await says(page, '.bench-details', wording('en', 'labQueues.jms.selected'))
     assert.deepEqual(await violations(page), [])
-    const digest = await page.getAttribute('[data-digest]', 'data-digest')
-    await page.reload()
-    await page.waitForSelector(`[data-digest="${digest}"]`)
+    await replays(page)
   })
 
   await t.test('a copy of the last lesson keeps its version and its table, which follows the changed run', async () => {
     await visit(page, '#/lessons/edit?from=which-one')
     const sender = (await lessonOf('which-one')).steps[0].commands.findIndex((command) => command.do === 'sender')
     await page.locator('[data-place="steps[0]"] [data-do=edit]').nth(sender).click()
-    await page.fill('dialog [name=grouped]', 'false')
-    await page.keyboard.press('Enter')
+    await enter(page, 'grouped', 'false')
     const { version, comparison } = JSON.parse(await readFile(await saved(page, '[data-do=save]'), 'utf8'))
     assert.deepEqual([version, comparison.length], [5, 4])
     await page.reload()

@@ -1,15 +1,14 @@
 // The course as readers and teachers meet it: the table of contents, the short path, Present, and links.
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
 import { encode } from 'uqr'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import en from '../../../www/js/i18n/en.js'
 import { CHAPTERS, LESSONS, SHORT_PATH } from '../../../www/js/lab/course.js'
-import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
+import { openChromium, startSite } from '../../support/browser.mjs'
 import { withSources } from '../../support/bundle.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
-import { fromMenu, now, overflows, reaches, visit, withFewFrames, wording } from './tools.mjs'
+import { endOf, fromMenu, lessonOf, now, overflows, reaches, shows, visit, withFewFrames, wording } from './tools.mjs'
 
 /** The statements about Kafka that a released page has under `#/note/`, in its order. */
 const RELEASED = [
@@ -20,8 +19,6 @@ const STATEMENTS = Object.values(CHAPTERS).flatMap((statements) => Object.entrie
 const WORDS_PER_MINUTE = 200
 const CLICK_MS = 2000
 
-const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
-const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
 const opens = async (page, id, lang = 'en') =>
   becomes(() => page.title(), `${(await lessonOf(id)).title[lang]} · tabmq`)
 const isPresenting = (page) => page.evaluate(() => document.documentElement.classList.contains('presenting'))
@@ -153,12 +150,11 @@ testMore('a teacher', async (t) => {
   const permissions = ['clipboard-read', 'clipboard-write']
   const page = await open(t, '#/lessons/acks-1?step=2', { lang: 'ko', options: { permissions } })
   const lesson = await lessonOf('acks-1')
-  const endOf = (step) => lesson.steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
 
   await t.test('chooses a setting, and its link opens the same step in a new profile', async (t) => {
     await fromMenu(page, '[data-setting="1"]')
     await shows(page, 2, 1)
-    await reaches(page, endOf(2))
+    await reaches(page, endOf(lesson, 2))
     const asked = page.waitForRequest((request) => withSources([request.url()]).some((path) => path.includes('/uqr/')))
     await fromMenu(page, '[data-do=link]')
     await asked
@@ -185,9 +181,9 @@ testMore('a teacher', async (t) => {
     await visit(page, `#/lessons/acks-1?step=${lesson.steps.length}`)
     await page.click('[data-watch="1"]')
     await shows(page, lesson.steps.length, 1)
-    assert.ok((await now(page)) < endOf(lesson.steps.length))
+    assert.ok((await now(page)) < endOf(lesson))
     await page.selectOption('[name=speed]', 'Infinity')
-    await reaches(page, endOf(lesson.steps.length))
+    await reaches(page, endOf(lesson))
   })
 
   for (const isRefused of [false, true]) {

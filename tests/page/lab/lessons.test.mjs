@@ -13,10 +13,12 @@ import { fromRoot, openChromium, startSite, until } from '../../support/browser.
 import {
   CATALOGUES,
   fromMenu,
+  lessonOf,
   nativeDigests,
   openStatement,
   overflows,
   saved,
+  shows,
   visit,
   withFewFrames,
   wording,
@@ -30,11 +32,9 @@ const FIELDS = { ...ofKafka.FIELDS, ...ofQueues.FIELDS }
 const FIGURES = [...ofKafka.FIGURES, ...ofQueues.FIGURES]
 
 const fileOf = (id) => fromRoot(`www/lessons/${id}.json`)
-const lessonOf = async (id) => JSON.parse(await readFile(fileOf(id), 'utf8'))
 /** Every text in a lesson. */
 const textsOf = (part) =>
   typeof part !== 'object' || !part ? [] : 'en' in part || 'ko' in part ? [part] : Object.values(part).flatMap(textsOf)
-const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
 
 test('the course has each lesson once, in both languages, and the glossary has each of their terms', async () => {
   assert.deepEqual((await readdir(fromRoot('www/lessons'))).sort(), LESSONS.map((id) => `${id}.json`).sort())

@@ -1,31 +1,28 @@
 // The chapter about RabbitMQ as a learner and a teacher meet it, and queues in free play.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
-import { MOTION, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { withSources } from '../../support/bundle.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import {
-  CATALOGUES,
+  endOf,
+  enter,
+  explains,
   fromMenu,
+  lessonOf,
+  open,
   openStatement,
   overflows,
   reaches,
+  replays,
   saved,
   scrub,
   seesFlight,
+  shows,
+  standSideBySide,
   visit,
   wording,
 } from './tools.mjs'
-
-const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
-const endOf = ({ steps }, step = steps.length) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
-const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
-
-async function open(t, hash, lang = 'en') {
-  const browser = await openChromium(t, { options: MOTION })
-  return browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}${hash}`)
-}
 
 testMore('a learner takes the lesson about a worker that dies', async (t) => {
   const page = await open(t, '#/lessons/decoupling', 'ko')
@@ -45,9 +42,7 @@ testMore('a learner takes the lesson about a worker that dies', async (t) => {
     await page.click('.lesson-all')
     await openStatement(page, 'deliveries')
     await seesFlight(page)
-    await page.focus('.lesson-text [data-term=queueAck]')
-    assert.ok((await page.innerText('.tip')).includes(CATALOGUES.ko.glossary.queueAck.text))
-    await page.keyboard.press('Escape')
+    await explains(page, 'ko', 'queueAck')
     await page.locator('[name=prediction]').last().check()
     await page.selectOption('[name=speed]', 'Infinity')
     await page.click('[data-do=next]')
@@ -76,8 +71,7 @@ testMore('a learner takes the lesson about a worker that dies', async (t) => {
   await t.test('sees the log beside the queue, also on a phone', async () => {
     await visit(page, '#/lessons/log-or-queue?step=3')
     await says(page, 'tabmq-picture .pic-cells', /#1.*#4/)
-    const [log, queue] = await Promise.all(['tabmq-picture', '.qp'].map((part) => page.locator(part).boundingBox()))
-    assert.ok(log && queue && log.x + log.width <= queue.x && queue.y + queue.height <= 720)
+    await standSideBySide(page)
     await page.setViewportSize({ width: 360, height: 740 })
     await becomes(() => overflows(page), false)
   })
@@ -92,11 +86,9 @@ testMore('queues in free play and in the editor', async (t) => {
     await page.waitForSelector('.qp')
     await scrub(page, 2500)
     await page.click('.qp-of-queue [data-quick=queue]')
-    await page.fill('dialog [name=deadLetterExchange]', 'nowhere')
-    await page.keyboard.press('Enter')
+    await enter(page, 'deadLetterExchange', 'nowhere')
     await says(page, 'dialog .lab-error', words('error.labNoExchange'))
-    await page.fill('dialog [name=deadLetterExchange]', '')
-    await page.keyboard.press('Enter')
+    await enter(page, 'deadLetterExchange', '')
     await page.waitForSelector('dialog', { state: 'detached' })
     await scrub(page, 3000)
     await page.click('[data-quick=crashQueueServer]')
@@ -106,17 +98,14 @@ testMore('queues in free play and in the editor', async (t) => {
     await page.click('[data-panel=ledger]')
     await says(page, '[data-row=shop] [data-figure=vanished]', /^0$/)
     assert.deepEqual(await violations(page), [])
-    const digest = await page.getAttribute('[data-digest]', 'data-digest')
-    await page.reload()
-    await page.waitForSelector(`[data-digest="${digest}"]`)
+    await replays(page)
     await page.waitForSelector('[data-node="queue:queue-1"]')
   })
 
   await t.test('a copy of a lesson is changed, keeps its version, and is there after a reload', async () => {
     await visit(page, '#/lessons/edit?from=prefetch')
     await page.locator('[data-place="steps[0]"] [data-do=edit]').last().click()
-    await page.fill('dialog [name=workMs]', '1800')
-    await page.keyboard.press('Enter')
+    await enter(page, 'workMs', '1800')
     const { version, steps } = JSON.parse(await readFile(await saved(page, '[data-do=save]'), 'utf8'))
     assert.deepEqual([version, steps[0].commands.at(-1).workMs], [3, 1800])
     await page.reload()

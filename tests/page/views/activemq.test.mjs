@@ -18,23 +18,12 @@ import {
   running,
   send,
   submit,
+  table,
   texts,
   waitsIn,
 } from './queue-tools.mjs'
 
-/** @typedef {import('playwright-core').Page} Page */
-
 const URGENT = 'subscription://manager/urgent-news'
-
-/** The rows of a table of Inspect, without their buttons. @param {Page} page @param {string} panel */
-const rows = (page, panel) =>
-  page.$$eval(`[data-panel=${panel}] tbody tr`, (all) =>
-    all.map((row) =>
-      [...row.children]
-        .flatMap((cell) => (cell.querySelector('button') ? [] : cell.textContent.trim() || []))
-        .join(' | '),
-    ),
-  )
 
 test('a first visit has one field and one consumer, which a user can make answer requests', async (t) => {
   const page = await open(t, { view: 'activemq' })
@@ -218,6 +207,6 @@ testMore(
     await choose(page, 'Consumer.A.VirtualTopic.Sales', 'delete')
     await says(page, '.toast', /has a consumer in another program/)
     await goTo(page, 'subscriptions')
-    await becomes(() => rows(page, 'subscribers'), ['shop | not durable | shop | price.> | 0 | 2 | 2'])
+    await becomes(() => table(page, 'subscribers'), ['shop | not durable | shop | price.> | 0 | 2 | 2'])
   },
 )

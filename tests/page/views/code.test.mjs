@@ -5,6 +5,7 @@ import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, closeDialogs, goTo, openPage, picture, says, switchTo } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { withOneBroker } from '../one-broker.mjs'
+import { api } from './queue-tools.mjs'
 
 const EDITOR = '[data-editor=code]'
 /** @param {import('playwright-core').Page} page */
@@ -237,11 +238,9 @@ test("the picture beside the code shows the program's messages, and Stop closes 
   await page.click('[data-do=stop]')
   await idle(page)
 
-  const api = (...given) =>
-    page.evaluate(async (given) => (await import(String('/js/queues/server.js'))).server.api(...given), given)
-  await api('PUT', 'vhosts/shop')
-  await api('PUT', 'permissions/shop/guest', { configure: '.*', write: '.*', read: '.*' })
-  await api('PUT', 'queues/%2F/unrelated', { durable: true })
+  await api(page, 'PUT', 'vhosts/shop')
+  await api(page, 'PUT', 'permissions/shop/guest', { configure: '.*', write: '.*', read: '.*' })
+  await api(page, 'PUT', 'queues/%2F/unrelated', { durable: true })
   const programs = {
     rabbitmq: `import { connect } from 'amqplib'
 const channel = await (await connect('amqp://localhost/shop')).createChannel()
@@ -272,7 +271,7 @@ client.activate()`,
     await says(page, '.code-picture', /^(?!.*(unrelated|another)).*fruit/)
     await page.click('[data-do=stop]')
     await idle(page)
-    await becomes(() => api('GET', 'connections'), [])
+    await becomes(() => api(page, 'GET', 'connections'), [])
     await page.waitForSelector('.code-picture .qp-consumer', { state: 'detached' })
   }
 })

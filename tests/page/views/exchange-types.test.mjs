@@ -2,7 +2,7 @@
 import { goTo, says } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import { visit } from './message-tools.mjs'
-import { SENTENCE, open, send, waitsIn } from './queue-tools.mjs'
+import { SENTENCE, api, open, send, waitsIn } from './queue-tools.mjs'
 
 const TYPES = ['x-consistent-hash', 'x-modulus-hash', 'x-random', 'x-local-random', 'x-recent-history', 'x-jms-topic']
 const SHOVEL = { 'src-uri': 'amqp://', 'src-queue': 'in', 'dest-uri': 'amqp://', 'dest-queue': 'out' }
@@ -20,10 +20,7 @@ const DEFINITIONS = {
 testMore("the page sends through each of the plugins' exchange types, and shows a shovel", async (t) => {
   const page = await open(t, { query: 'demo=off' })
   await page.waitForSelector('[data-do=add-queue]')
-  /** @param {unknown[]} given */
-  const api = (...given) =>
-    page.evaluate(async (given) => (await import(String('/js/queues/server.js'))).server.api(...given), given)
-  await api('POST', 'definitions', DEFINITIONS)
+  await api(page, 'POST', 'definitions', DEFINITIONS)
   await page.waitForSelector('[data-node="exchange:x-random"]')
   for (const [at, exchange] of TYPES.entries()) {
     await send(page, { exchange }, `m${at}`)
@@ -31,7 +28,7 @@ testMore("the page sends through each of the plugins' exchange types, and shows 
   }
   await send(page, { headers: 'skip=1' }, 'skipped')
   await says(page, SENTENCE, /headers/)
-  await api('POST', 'bindings/%2F/e/x-recent-history/q/late', { routing_key: '' })
+  await api(page, 'POST', 'bindings/%2F/e/x-recent-history/q/late', { routing_key: '' })
   await waitsIn(page, 'late', ['m4'])
   await goTo(page, 'exchanges')
   for (const type of TYPES) await says(page, 'main', new RegExp(type))

@@ -5,16 +5,7 @@ import { becomes, goTo, picture, says, violations } from '../../support/page.mjs
 import { Stomp } from '../../support/stomp.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import { MARKUP, lists, pick, startApp, submit, tells, toasts, visit } from './message-tools.mjs'
-
-/** The rows of a table, without their actions. @param {import('playwright-core').Page} page @param {string} panel */
-const table = (page, panel) =>
-  page.$$eval(`[data-panel=${panel}] tbody tr`, (all) =>
-    all.map((row) =>
-      [...row.children]
-        .flatMap((cell) => (cell.querySelector('button.small') ? [] : cell.textContent.trim() || []))
-        .join(' | '),
-    ),
-  )
+import { table } from './queue-tools.mjs'
 
 testMore(
   'Queues and Topics count, browse, resend, retry, send, purge, and list subscribers and schedules',

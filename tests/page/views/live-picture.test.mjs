@@ -6,9 +6,9 @@ import { MOTION, openChromium, startSite, until } from '../../support/browser.mj
 import { open as openInNode, tabmq } from '../../support/node.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+import { SENTENCE, api, texts } from './queue-tools.mjs'
 
 const figure = (row, name) => `.ledger [data-row="${row}"] [data-figure=${name}]`
-const SENTENCE = '[data-sentence]'
 const LONG = { timeoutMs: 90_000 }
 
 async function open(t, query = 'demo=off&lang=en', options = {}) {
@@ -22,7 +22,6 @@ async function send(page, text) {
 
 const arrives = (page, text) =>
   page.locator('.pic-received .own', { hasText: text }).first().waitFor({ timeout: 90_000 })
-const texts = async (page, selector) => (await page.locator(selector).allTextContents()).map((text) => text.trim())
 const create = (page, topic, numPartitions = 1, more = {}) =>
   page.evaluate((one) => globalThis.tabmq.admin.createTopics({ topics: [one] }), { topic, numPartitions, ...more })
 const stored = (page, topic) =>
@@ -399,10 +398,7 @@ testMore('queues keep their colours through a reload, and a name of spaces can b
       rows.map((row) => `${row.querySelector('.qp-queue b')?.textContent} ${/lane-\d/.exec(row.className)}`),
     )
   await page.waitForSelector('.qp-consumer.running')
-  await page.evaluate(
-    async (path) => (await import(path)).server.api('PUT', 'queues/play/%20', { durable: true }),
-    '/js/queues/server.js',
-  )
+  await api(page, 'PUT', 'queues/play/%20', { durable: true })
   await becomes(colours, ['“␣” lane-1', 'hello lane-0'])
   await page.reload()
   await page.waitForSelector('.qp-consumer.running')

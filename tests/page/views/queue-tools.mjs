@@ -29,6 +29,23 @@ export const hasDone = (page, name, wanted) =>
     wanted.map((text) => `✓ ${text}`),
   )
 
+/** Calls the management API through the page. @param {Page} page @param {[method: string, path: string, body?: object]} call */
+export const api = (page, ...call) =>
+  page.evaluate(
+    async ([module, call]) => (await import(String(module))).server.api(...call),
+    ['/js/queues/server.js', call],
+  )
+
+/** The rows of a table, without their actions. @param {Page} page @param {string} panel */
+export const table = (page, panel) =>
+  page.$$eval(`[data-panel=${panel}] tbody tr`, (all) =>
+    all.map((row) =>
+      [...row.children]
+        .flatMap((cell) => (cell.querySelector('button.small') ? [] : cell.textContent.trim() || []))
+        .join(' | '),
+    ),
+  )
+
 /** The action or the card of the button that has the focus. @param {Page} page */
 export const focused = (page) =>
   page.evaluate(

@@ -8,6 +8,7 @@ import {
   MARKUP,
   SENTENCE,
   add,
+  api,
   card,
   choose,
   drag,
@@ -28,13 +29,6 @@ import {
 
 /** The page's client would round or wrap each of these. */
 const NUMBERS = 'id=3000000000, part=0.1, sum=1234567.89, huge=1e+21, long=9007199254740993'
-
-/** Calls the management API through the page. @param {Page} page @param {[method: string, path: string, body?: object]} call */
-const api = (page, ...call) =>
-  page.evaluate(
-    async ([module, call]) => (await import(String(module))).server.api(...call),
-    ['/js/queues/server.js', call],
-  )
 
 /** The queue of each consumer that the server has. @param {Page} page @param {string} vhost */
 const consumersOf = async (page, vhost) =>
