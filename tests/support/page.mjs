@@ -90,6 +90,19 @@ export async function goTo(page, view) {
 }
 
 /**
+ * Runs in the page, and looks for a text for half a second. Each look from the test would take 9 ms of CPU time.
+ * @param {{ selector: string, words: RegExp }} wanted
+ */
+async function watchText({ selector, words }) {
+  for (const end = performance.now() + 500; performance.now() < end;) {
+    const element = document.querySelector(selector)
+    if (element && words.test(element.textContent.replace(/\s+/g, ' ').trim())) return true
+    await new Promise((resolve) => setTimeout(resolve, 50))
+  }
+  return false
+}
+
+/**
  * Waits until the text of the first element at `selector` matches. The page may draw it a frame after the event.
  * @param {Page} page @param {string} selector @param {RegExp} words @param {{ timeoutMs?: number }} [limits]
  */
@@ -98,6 +111,8 @@ export async function says(page, selector, words, limits) {
   await until(
     () => `${selector} says ${words}; it says: ${said.slice(0, 2000)}`,
     async () => {
+      if (await page.evaluate(watchText, { selector, words }).catch(() => false)) return true
+      // Only a locator knows Playwright's own selectors, and looks into shadow roots.
       const [text] = await page.locator(selector).allTextContents()
       // Line breaks and several spaces in the source look like one space.
       said = text?.replace(/\s+/g, ' ').trim() ?? '(it is not there)'
