@@ -3,13 +3,15 @@ import assert from 'node:assert/strict'
 import { readFile, readdir } from 'node:fs/promises'
 import en from '../../www/js/i18n/en.js'
 import ko from '../../www/js/i18n/ko.js'
-import { fromRoot, openChromium, startSite, temporaryProfile, until } from '../support/browser.mjs'
+import { fromRoot, openChromium, shareRenderer, startSite, temporaryProfile, until } from '../support/browser.mjs'
 import { openApp, openSite } from '../package/devtools/tools.mjs'
 import { withSources } from '../support/bundle.mjs'
 import { tabmq } from '../support/node.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, switchTo, violations } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 import { withOneBroker } from './one-broker.mjs'
+
+shareRenderer('kafka')
 
 /** @typedef {import('playwright-core').Page} Page */
 

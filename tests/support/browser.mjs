@@ -16,13 +16,13 @@ import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { serve } from '../../scripts/serve.mjs'
-import { acquire, launch, preventReuse } from './chromium.mjs'
+import { acquire, launch, preventReuse, shareRenderer } from './chromium.mjs'
 import { defer } from './defer.mjs'
 import { findBrowsers } from './find-browsers.mjs'
 import { untilWith } from './pages/until.js'
 import { fromRoot } from './root.mjs'
 
-export { defer, fromRoot }
+export { defer, fromRoot, shareRenderer }
 
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {import('playwright-core').Page} Page */

@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
+import { serve } from '../../scripts/serve.mjs'
 import { findBrowsers } from './find-browsers.mjs'
+import { fromRoot } from './root.mjs'
 
 /**
  * @typedef {import('playwright-core').BrowserContext} BrowserContext
@@ -40,6 +42,10 @@ const LASTING = [
   ...['setExtraHTTPHeaders', 'setGeolocation', 'setOffline'],
 ]
 
+const WASM = { kafka: '/sdk/tabmq_bg.wasm', queues: '/sdk/queues_bg.wasm', lab: '/lab/lab_bg.wasm' }
+
+/** The paths of the wasm files that a shared renderer keeps compiled. @type {string[] | undefined} */
+let keptWasm
 /** @type {WeakSet<BrowserContext>} */
 const changed = new WeakSet()
 /** @type {Reusable | undefined} */
@@ -87,6 +93,32 @@ export async function launch(profile, { options, args = [], engine }) {
   return context
 }
 
+/**
+ * Runs the pages of this file's tests in one process, which compiles these wasm files only once.
+ * The tabs then share a thread, so this is not for tests that block, freeze or crash a tab, or measure its memory.
+ * @param {(keyof typeof WASM)[]} modules
+ */
+export function shareRenderer(...modules) {
+  keptWasm = modules.map((name) => WASM[name])
+}
+
+/**
+ * V8 reuses the code of a module with the same bytes while that module is alive in the process.
+ * @param {import('playwright-core').Page} page @param {string[]} paths
+ */
+async function keepCompiled(page, paths) {
+  const site = await serve({ mounts: { '/': [fromRoot('dist'), fromRoot('tests/support/pages')] } })
+  try {
+    await page.goto(`${site.url}/blank.html`)
+    await page.evaluate(async (paths) => {
+      const modules = await Promise.all(paths.map((path) => WebAssembly.compileStreaming(fetch(path))))
+      Object.assign(globalThis, { modules })
+    }, paths)
+  } finally {
+    await site.close()
+  }
+}
+
 /** Keeps later tests from getting this browser. @param {BrowserContext} context */
 export const preventReuse = (context) => void changed.add(context)
 
@@ -121,8 +153,18 @@ function takeIdle() {
 /** @param {Settings} settings @returns {Promise<Reusable>} */
 async function launchReusable(settings) {
   const profile = await mkdtemp(join(tmpdir(), 'tabmq-profile-'))
-  const context = await launch(profile, settings)
+  const args = [...(settings.args ?? []), ...(keptWasm ? ['--process-per-site'] : [])]
+  const context = await launch(profile, { ...settings, args })
+  async function close() {
+    await context.close()
+    await rm(profile, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 })
+  }
   const [blank] = context.pages()
+  if (keptWasm)
+    await keepCompiled(blank, keptWasm).catch(async (error) => {
+      await close()
+      throw error
+    })
   const devtools = await context.newCDPSession(blank)
   for (const name of LASTING) {
     const method = context[name].bind(context)
@@ -151,9 +193,6 @@ async function launchReusable(settings) {
       for (const origin of origins) await devtools.send('Storage.clearDataForOrigin', { origin, storageTypes: 'all' })
       origins.clear()
     },
-    async close() {
-      await context.close()
-      await rm(profile, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 })
-    },
+    close,
   }
 }

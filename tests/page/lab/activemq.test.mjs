@@ -1,5 +1,6 @@
 // The chapter about ActiveMQ as a learner and a teacher meet it, and senders and receivers in free play.
 import assert from 'node:assert/strict'
+import { shareRenderer } from '../../support/browser.mjs'
 import { readFile } from 'node:fs/promises'
 import { becomes, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
@@ -22,6 +23,8 @@ import {
   visit,
   wording,
 } from './tools.mjs'
+
+shareRenderer('lab')
 
 testMore('the last lesson compares the three systems by what happened', async (t) => {
   const page = await open(t, '#/lessons/which-one')

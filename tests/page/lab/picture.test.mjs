@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import { inMotion } from '../../../www/js/views/lab/flights.js'
-import { MOTION, openChromium, startSite } from '../../support/browser.mjs'
+import { MOTION, openChromium, shareRenderer, startSite } from '../../support/browser.mjs'
 import { becomes, closeDialogs, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { overflows, reaches, scrub, visit } from './tools.mjs'
+
+shareRenderer('lab')
 
 const SHOP = [
   { do: 'topic', topic: 'tickets', partitions: 3 },

@@ -1,5 +1,6 @@
 // The chapter about RabbitMQ as a learner and a teacher meet it, and queues in free play.
 import assert from 'node:assert/strict'
+import { shareRenderer } from '../../support/browser.mjs'
 import { readFile } from 'node:fs/promises'
 import { withSources } from '../../support/bundle.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
@@ -23,6 +24,8 @@ import {
   visit,
   wording,
 } from './tools.mjs'
+
+shareRenderer('lab')
 
 testMore('a learner takes the lesson about a worker that dies', async (t) => {
   const page = await open(t, '#/lessons/decoupling', 'ko')

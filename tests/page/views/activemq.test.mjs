@@ -1,5 +1,6 @@
 // Play for ActiveMQ's clients, as a user drives it.
 import assert from 'node:assert/strict'
+import { shareRenderer } from '../../support/browser.mjs'
 import { becomes, goTo, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { savedBy } from './exported.mjs'
@@ -22,6 +23,8 @@ import {
   texts,
   waitsIn,
 } from './queue-tools.mjs'
+
+shareRenderer('kafka', 'queues')
 
 const URGENT = 'subscription://manager/urgent-news'
 

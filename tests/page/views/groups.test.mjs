@@ -1,9 +1,11 @@
 // The view Groups.
 import assert from 'node:assert/strict'
-import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { openChromium, shareRenderer, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { withOneBroker } from '../one-broker.mjs'
+
+shareRenderer('kafka')
 
 /** @typedef {import('playwright-core').Page} Page */
 

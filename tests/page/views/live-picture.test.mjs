@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict'
 import { headline } from '../../../www/js/state/ledger/headline.js'
 import { Spans } from '../../../www/js/state/ledger/spans.js'
-import { MOTION, openChromium, startSite, until } from '../../support/browser.mjs'
+import { MOTION, openChromium, shareRenderer, startSite, until } from '../../support/browser.mjs'
 import { open as openInNode, tabmq } from '../../support/node.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { SENTENCE, api, texts } from './queue-tools.mjs'
+
+shareRenderer('kafka')
 
 const figure = (row, name) => `.ledger [data-row="${row}"] [data-figure=${name}]`
 const LONG = { timeoutMs: 90_000 }
@@ -222,6 +224,58 @@ testMore('Play is true in a second tab and after a reload, and draws nothing whi
   await isTrue(page, 'after the reload', '[data-do=start-demo]')
 })
 
+testMore('Play works on a run of the Lab, on a cluster in Node, and through a pipe', async (t) => {
+  const browser = await openChromium(t, { options: MOTION })
+  const lab = await openPage(browser, await startSite(t), { query: 'source=lab&lang=en', view: 'play' })
+  await send(lab, 'simulated')
+  await arrives(lab, 'simulated')
+  await lab.close()
+
+  const [address] = await (await openInNode(t)).listen()
+  for (const { command, kills } of [
+    { command: ['--port', '0', '--brokers', '3', '--ui'], kills: 3 },
+    { command: ['pipe', '--to', address, '--ui'], kills: 0 },
+  ]) {
+    const { printed } = tabmq(t, ...command)
+    const url = () => /^the page is at (.*)$/m.exec(printed.out)?.[1]
+    await until('the command has printed its page', url)
+    const page = await browser.open(`${url()}&lang=en#/play`)
+    await ready(page)
+    await send(page, 'from afar')
+    await arrives(page, 'from afar')
+    assert.equal(await page.locator('.play-kill').count(), kills)
+    await page.close()
+  }
+})
+
+testMore('Play stays usable with large things, also on a phone', { timeout: 280_000 }, async (t) => {
+  const page = await open(t, 'demo=off&lang=en&storage=memory', { ...MOTION, viewport: { width: 390, height: 740 } })
+  const fits = async (text) => {
+    await arrives(page, text)
+    const { y, height } = await page.locator('.pic-received .own').first().boundingBox()
+    assert.ok(y + height < (await page.locator(SENTENCE).boundingBox()).y, 'the arrival is in sight')
+    assert.deepEqual(await page.evaluate(() => [scrollY, document.documentElement.scrollWidth]), [0, 390])
+    assert.ok((await page.locator('tabmq-play *').count()) < 1500)
+  }
+  await create(page, 'n'.repeat(249), 1000, { replicationFactor: 1 })
+  await page.waitForSelector('[data-capped]')
+  await page.fill('[name=key]', 'far')
+  await send(page, `שלום ${'x'.repeat(900_000)}`)
+  await fits('שלום')
+  await page.locator('.pic-cell.own', { hasText: 'שלום' }).waitFor()
+
+  await create(page, 'speed', 3)
+  await page.selectOption('[name=play-topic]', 'speed')
+  await page.evaluate(
+    async (path) => (await import(path)).start({ topic: 'speed', rate: 50_000, size: 100 }),
+    '/js/work/generators.js',
+  )
+  await until('there is a flood', async () => (await stored(page, 'speed')) > 20_000, LONG)
+  await send(page, 'in the flood')
+  await fits('in the flood')
+  await page.locator('.pic-cell.pinned', { hasText: 'in the flood' }).waitFor()
+})
+
 testMore('Play shows the topic that the user made or sent to elsewhere', async (t) => {
   const page = await open(t, 'lang=en')
   const shows = (topic) => becomes(() => page.inputValue('[name=play-topic]'), topic)
@@ -287,58 +341,6 @@ testMore('with all links cut Play says why a message waits, and a cluster with o
     await page.evaluate(() => globalThis.tabmq.admin.listTopics().then((all) => all.filter((one) => one[0] !== '_'))),
     ['messages'],
   )
-})
-
-testMore('Play stays usable with large things, also on a phone', { timeout: 280_000 }, async (t) => {
-  const page = await open(t, 'demo=off&lang=en&storage=memory', { ...MOTION, viewport: { width: 390, height: 740 } })
-  const fits = async (text) => {
-    await arrives(page, text)
-    const { y, height } = await page.locator('.pic-received .own').first().boundingBox()
-    assert.ok(y + height < (await page.locator(SENTENCE).boundingBox()).y, 'the arrival is in sight')
-    assert.deepEqual(await page.evaluate(() => [scrollY, document.documentElement.scrollWidth]), [0, 390])
-    assert.ok((await page.locator('tabmq-play *').count()) < 1500)
-  }
-  await create(page, 'n'.repeat(249), 1000, { replicationFactor: 1 })
-  await page.waitForSelector('[data-capped]')
-  await page.fill('[name=key]', 'far')
-  await send(page, `שלום ${'x'.repeat(900_000)}`)
-  await fits('שלום')
-  await page.locator('.pic-cell.own', { hasText: 'שלום' }).waitFor()
-
-  await create(page, 'speed', 3)
-  await page.selectOption('[name=play-topic]', 'speed')
-  await page.evaluate(
-    async (path) => (await import(path)).start({ topic: 'speed', rate: 50_000, size: 100 }),
-    '/js/work/generators.js',
-  )
-  await until('there is a flood', async () => (await stored(page, 'speed')) > 20_000, LONG)
-  await send(page, 'in the flood')
-  await fits('in the flood')
-  await page.locator('.pic-cell.pinned', { hasText: 'in the flood' }).waitFor()
-})
-
-testMore('Play works on a run of the Lab, on a cluster in Node, and through a pipe', async (t) => {
-  const browser = await openChromium(t, { options: MOTION })
-  const lab = await openPage(browser, await startSite(t), { query: 'source=lab&lang=en', view: 'play' })
-  await send(lab, 'simulated')
-  await arrives(lab, 'simulated')
-  await lab.close()
-
-  const [address] = await (await openInNode(t)).listen()
-  for (const { command, kills } of [
-    { command: ['--port', '0', '--brokers', '3', '--ui'], kills: 3 },
-    { command: ['pipe', '--to', address, '--ui'], kills: 0 },
-  ]) {
-    const { printed } = tabmq(t, ...command)
-    const url = () => /^the page is at (.*)$/m.exec(printed.out)?.[1]
-    await until('the command has printed its page', url)
-    const page = await browser.open(`${url()}&lang=en#/play`)
-    await ready(page)
-    await send(page, 'from afar')
-    await arrives(page, 'from afar')
-    assert.equal(await page.locator('.play-kill').count(), kills)
-    await page.close()
-  }
 })
 
 testMore('acknowledged records that a new leader lacks are counted as lost, by offset', async (t) => {

@@ -1,9 +1,11 @@
 // The view Network.
 // Runs alone: on a busy machine the controller changes by itself, and these tests cut the links of the one they saw.
 import assert from 'node:assert/strict'
-import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { openChromium, shareRenderer, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+
+shareRenderer('kafka')
 
 /** @typedef {import('playwright-core').Page} Page */
 

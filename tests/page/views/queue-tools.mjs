@@ -9,8 +9,8 @@ export const SENTENCE = '[data-sentence]'
 export const MARKUP = '<img src=x>'
 
 /** @param {import('node:test').TestContext} t */
-export async function open(t, { view = 'rabbitmq', query = '', reducedMotion = 'reduce', oneBroker = false } = {}) {
-  const browser = await openChromium(t, { options: { reducedMotion, viewport: { width: 1280, height: 720 } } })
+export async function open(t, { view = 'rabbitmq', query = '', options = {}, oneBroker = false } = {}) {
+  const browser = await openChromium(t, { options })
   return openPage(oneBroker ? withOneBroker(browser) : browser, await startSite(t), { view, query: `lang=en&${query}` })
 }
 

@@ -1,6 +1,6 @@
 // Play for RabbitMQ's clients, as a user drives it. The six patterns are in patterns.test.mjs.
 import assert from 'node:assert/strict'
-import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { MOTION, openChromium, shareRenderer, startSite, until } from '../../support/browser.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, switchTo, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { savedBy } from './exported.mjs'
@@ -25,6 +25,8 @@ import {
   waitsIn,
 } from './queue-tools.mjs'
 
+shareRenderer('kafka', 'queues')
+
 /** @typedef {import('playwright-core').Page} Page */
 
 /** The page's client would round or wrap each of these. */
@@ -47,7 +49,7 @@ const drop = (page, content, selector = 'main') =>
   )
 
 testMore('a first visit has one field, one queue and one consumer, and nothing of the other brokers', async (t) => {
-  const page = await open(t, { view: 'play', reducedMotion: 'no-preference' })
+  const page = await open(t, { view: 'play', options: MOTION })
   await page.waitForSelector('tabmq-play [data-arrived]')
   await switchTo(page, 'rabbitmq')
   await running(page, 1)

@@ -1,10 +1,12 @@
 // The view Records: merging, scrolling, jumping, searching, following, saving, and the bytes of one record.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
-import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { openChromium, shareRenderer, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, openPage, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { withOneBroker } from '../one-broker.mjs'
+
+shareRenderer('kafka')
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -111,45 +113,6 @@ const begins = (page, numbers) =>
     numbers.map((n) => `n${n}`),
   )
 
-testMore(
-  'all partitions are merged, newest first; the oldest, a time and an offset are reached, and a wrong one is told beside its field',
-  { timeout: 120_000 },
-  async (t) => {
-    const { page } = await open(t, { brokers: 3 })
-    await says(page, 'tabmq-records', /There is no topic yet/)
-    await spread(page, 0, 3000)
-    await begins(page, [2999, 2998, 2997, 2996])
-    await page.selectOption('[name=order]', 'oldest')
-    await begins(page, [0, 1, 2, 3])
-    await jump(page, 'time', 'yesterday')
-    await says(page, '[data-field=time] .error', /a date like/)
-    await jump(page, 'time', '2999-01-01')
-    await says(page, '[data-field=time] .error', /No record since/)
-    await jump(page, 'time', String(1_700_000_000_000 + 700_500))
-    await says(page, 'tabmq-record h2', /Partition 2, offset 233/)
-    await says(page, '.virtual-row[aria-selected=true]', /n701$/)
-    assert.match(page.url(), /#\/records\?topic=spread&partition=all&order=oldest&record=2-233$/)
-    await page.selectOption('[name=partition]', '0')
-    await jump(page, 'offset', '1000')
-    await says(page, '[data-field=offset] .error', /it has offsets 0 to 999/)
-    assert.equal(await page.inputValue('[name=offset]'), '1000')
-    await jump(page, 'offset', '500')
-    await shows(page, 'n1500')
-    assert.match(page.url(), /partition=0&order=oldest&offset=500$/)
-    // Links in other views, and released addresses.
-    for (const [query, value] of /** @type {const} */ ([
-      ['partition=1&offset=42', /n127$/],
-      ['offset=7', /n21$/],
-      ['partition=all&record=2-900', /n2702$/],
-    ])) {
-      await visit(page, `#/records?topic=spread&${query}`)
-      await says(page, '.virtual-row[aria-selected=true]', value)
-      await says(page, '[data-part=value] pre', value)
-    }
-    assert.deepEqual(await violations(page), [])
-  },
-)
-
 test(
   'a record is shown in full: key, value as JSON, text and hex, headers, and the facts of its batch',
   { timeout: 120_000 },
@@ -202,6 +165,45 @@ test(
     )
     assert.match(copied, /kcat -b localhost:9092 -C -t orders -p 0 -o 2/)
     assert.match(copied, /consumer\.seek\(\{ topic: 'orders', partition: 0, offset: '2' \}\)/)
+    assert.deepEqual(await violations(page), [])
+  },
+)
+
+testMore(
+  'all partitions are merged, newest first; the oldest, a time and an offset are reached, and a wrong one is told beside its field',
+  { timeout: 120_000 },
+  async (t) => {
+    const { page } = await open(t, { brokers: 3 })
+    await says(page, 'tabmq-records', /There is no topic yet/)
+    await spread(page, 0, 3000)
+    await begins(page, [2999, 2998, 2997, 2996])
+    await page.selectOption('[name=order]', 'oldest')
+    await begins(page, [0, 1, 2, 3])
+    await jump(page, 'time', 'yesterday')
+    await says(page, '[data-field=time] .error', /a date like/)
+    await jump(page, 'time', '2999-01-01')
+    await says(page, '[data-field=time] .error', /No record since/)
+    await jump(page, 'time', String(1_700_000_000_000 + 700_500))
+    await says(page, 'tabmq-record h2', /Partition 2, offset 233/)
+    await says(page, '.virtual-row[aria-selected=true]', /n701$/)
+    assert.match(page.url(), /#\/records\?topic=spread&partition=all&order=oldest&record=2-233$/)
+    await page.selectOption('[name=partition]', '0')
+    await jump(page, 'offset', '1000')
+    await says(page, '[data-field=offset] .error', /it has offsets 0 to 999/)
+    assert.equal(await page.inputValue('[name=offset]'), '1000')
+    await jump(page, 'offset', '500')
+    await shows(page, 'n1500')
+    assert.match(page.url(), /partition=0&order=oldest&offset=500$/)
+    // Links in other views, and released addresses.
+    for (const [query, value] of /** @type {const} */ ([
+      ['partition=1&offset=42', /n127$/],
+      ['offset=7', /n21$/],
+      ['partition=all&record=2-900', /n2702$/],
+    ])) {
+      await visit(page, `#/records?topic=spread&${query}`)
+      await says(page, '.virtual-row[aria-selected=true]', value)
+      await says(page, '[data-part=value] pre', value)
+    }
     assert.deepEqual(await violations(page), [])
   },
 )
@@ -353,10 +355,10 @@ testMore(
 )
 
 testMore(
-  'what was said of one list goes with it, and so does a record that is not in the next',
+  'a search replaces the notes and the open record of the list before it, and its address finds the same records',
   { timeout: 120_000 },
   async (t) => {
-    const { page } = await open(t)
+    const { site, browser, page } = await open(t)
     await fill(page, 200)
     await visit(page, '#/records?topic=orders&partition=0&offset=100')
     await says(page, 'tabmq-record h2', /offset 100/)
@@ -373,6 +375,20 @@ testMore(
     await says(page, '.records-list h2', /^200 records/)
     await says(page, '.virtual-row[aria-selected=true]', /guest-42/)
     await says(page, 'tabmq-record h2', /offset 42/)
+
+    await page.selectOption('[name=kind]', 'filter')
+    await page.fill('[name=text]', "value.number = 42 or key = 'guest-7'")
+    await page.click('[data-do=search]')
+    await says(page, '.records-list h2', /2 records found/)
+    const address = page.url()
+    await page.click('[data-do=browse]')
+    assert.doesNotMatch(page.url(), /q=/)
+    await page.close()
+    const other = await browser.open(address)
+    await says(other, '.records-list h2', /2 records found among 200/, { timeoutMs: 60_000 })
+    await becomes(async () => (await rows(other)).map((row) => row[1]), ['42', '7'])
+    await other.goto(`${site.url}/?demo=off&lang=en#/records?topic=orders&q=guest-199`)
+    await says(other, '.records-list h2', /1 record found among 200/, { timeoutMs: 60_000 })
   },
 )
 
@@ -497,29 +513,6 @@ testMore(
     await page.fill('dialog [name=p999]', '1, 2')
     await page.click('dialog button.primary')
     await says(page, '[data-field=p0] .error', /Enter broker ids/)
-  },
-)
-
-testMore(
-  'a search is in the address, and who opens that address sees what it finds',
-  { timeout: 120_000 },
-  async (t) => {
-    const { site, browser, page } = await open(t)
-    await fill(page, 200)
-    await shows(page, 'guest-199')
-    await page.selectOption('[name=kind]', 'filter')
-    await page.fill('[name=text]', "value.number = 42 or key = 'guest-7'")
-    await page.click('[data-do=search]')
-    await says(page, '.records-list h2', /2 records found/)
-    const address = page.url()
-    await page.click('[data-do=browse]')
-    assert.doesNotMatch(page.url(), /q=/)
-    await page.close()
-    const other = await browser.open(address)
-    await says(other, '.records-list h2', /2 records found among 200/, { timeoutMs: 60_000 })
-    await becomes(async () => (await rows(other)).map((row) => row[1]), ['42', '7'])
-    await other.goto(`${site.url}/?demo=off&lang=en#/records?topic=orders&q=guest-199`)
-    await says(other, '.records-list h2', /1 record found among 200/, { timeoutMs: 60_000 })
   },
 )
 

@@ -1,8 +1,10 @@
 // The view Topics: the table, a topic's page, its configs, and warnings.
 import assert from 'node:assert/strict'
-import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { openChromium, shareRenderer, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+
+shareRenderer('kafka')
 
 /** @typedef {import('playwright-core').Page} Page */
 
