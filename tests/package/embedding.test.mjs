@@ -20,7 +20,7 @@ async function site(t, headers) {
 const use = (page, from = '/sdk/index.js', options = {}) =>
   page.evaluate(
     async ({ from, options }) => {
-      const helper = '/pages/embedded.js'
+      const helper = '/pages/embedding/embedded.js'
       return (await import(helper)).use(from, options)
     },
     { from, options },
@@ -157,7 +157,7 @@ test(
     const browser = await openChromium(t)
     const page = await browser.open(url + PAGE)
     await page.evaluate(async () => {
-      await navigator.serviceWorker.register('/pages/offline.js', { scope: '/' })
+      await navigator.serviceWorker.register('/pages/embedding/offline.js', { scope: '/' })
       await navigator.serviceWorker.ready
     })
     await page.close()
@@ -171,9 +171,12 @@ test('a service worker is told that it can have no cluster', { timeout: 60_000 }
   const browser = await openChromium(t)
   const page = await browser.open(url + PAGE)
   const answer = await page.evaluate(async () => {
-    const { active, installing, waiting } = await navigator.serviceWorker.register('/pages/service-worker.js', {
-      type: 'module',
-    })
+    const { active, installing, waiting } = await navigator.serviceWorker.register(
+      '/pages/embedding/service-worker.js',
+      {
+        type: 'module',
+      },
+    )
     const answer = new Promise((resolve) => {
       navigator.serviceWorker.addEventListener('message', ({ data }) => resolve(data))
     })

@@ -84,7 +84,7 @@ testMore(
     await webkit.navigate(`${site.url}/pages/blank.html`)
     const report = await webkit.executeAsync(`
     const done = arguments[0]
-    import('/pages/ended-workers.js').then(({ endedWorkers }) => endedWorkers({ kills: 12 })).then(done, (error) => done({ failed: String(error) }))`)
+    import('/pages/cluster/ended-workers.js').then(({ endedWorkers }) => endedWorkers({ kills: 12 })).then(done, (error) => done({ failed: String(error) }))`)
     assert.deepEqual(report.left, [], report.failed)
     // Calls of `commit` before the transaction has begun can block the storage when a worker ends.
     assert.equal(report.commits['not begun'], 0)

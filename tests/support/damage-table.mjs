@@ -1,7 +1,7 @@
 // What the tests of damaged folders and damaged databases share: the cases, and what must hold after each.
 // TABMQ_DAMAGE_SEED=N damages other bytes, and tries every case with three brokers as well.
 import assert from 'node:assert/strict'
-import { TOPICS, nameOf, records, valueOf } from './pages/damage.js'
+import { TOPICS, nameOf, records, valueOf } from './pages/cluster/damage.js'
 import { seeded } from './seeded.mjs'
 
 const SEED = process.env.TABMQ_DAMAGE_SEED

@@ -5,7 +5,7 @@
 //       const site = await startSite(t)
 //       const browser = await open(t)
 //       if (!browser) return                                  // skipped: the browser is not installed
-//       const report = await runPage(browser, site.url, { module: 'chaos', call: 'chaos', options: { seed: 1, rounds: 6 } })
+//       const report = await runPage(browser, site.url, { module: 'cluster/chaos', call: 'chaos', options: { seed: 1, rounds: 6 } })
 import assert from 'node:assert/strict'
 import { openChromium, until } from './browser.mjs'
 import { openFirefox } from './firefox.mjs'

@@ -14,7 +14,8 @@ async function run(t, name, clients, mounts) {
   const site = await startSite(t, mounts)
   const page = await (await openChromium(t)).open(new URL('/pages/blank.html', site.url).href)
   const result = await page.evaluate(
-    async ([name, clients]) => (await import('/pages/amqp-clients.js')).run(/** @type {'amqplib'} */ (name), clients),
+    async ([name, clients]) =>
+      (await import('/pages/queues/amqp-clients.js')).run(/** @type {'amqplib'} */ (name), clients),
     [name, clients],
   )
   return { page, result }

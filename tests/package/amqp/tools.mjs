@@ -91,15 +91,15 @@ export const startShopSite = (t) =>
   startSite(t, { '/cloudamqp/': fromRoot('node_modules/@cloudamqp/amqp-client/dist') })
 
 /**
- * A new tab. `tab.name(…)` calls a function of tests/support/pages/queues.js in it.
+ * A new tab. `tab.name(…)` calls a function of tests/support/pages/queues/queues.js in it.
  * @param {Awaited<ReturnType<typeof import('../../support/browser.mjs').openChromium>>} browser @param {{ url: string }} site
  */
 export async function openTab(browser, site) {
   const page = await browser.open(`${site.url}/pages/blank.html`)
   const call = (name, args) =>
-    page.evaluate(async ([name, args]) => (await import('/pages/queues.js'))[name](...args), [name, args])
+    page.evaluate(async ([name, args]) => (await import('/pages/queues/queues.js'))[name](...args), [name, args])
   /** @type {object} */ const own = { page, then: undefined }
-  return /** @type {{ page: typeof page } & typeof import('../../support/pages/queues.js')} */ (
+  return /** @type {{ page: typeof page } & typeof import('../../support/pages/queues/queues.js')} */ (
     new Proxy(own, { get: (_, name) => (name in own ? own[name] : (...args) => call(name, args)) })
   )
 }

@@ -22,7 +22,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
       const browser = await open(t)
       if (!browser) return
       const report = await runPage(browser, site.url, {
-        module: 'chaos',
+        module: 'cluster/chaos',
         call: 'chaos',
         options: { seed: SEED, rounds },
         timeoutMs,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { assertOnlyDamageIsLost, casesOf, optionsOf } from '../../support/damage-table.mjs'
 import { fromRoot } from '../../support/node.mjs'
-import { nameOf } from '../../support/pages/damage.js'
+import { nameOf } from '../../support/pages/cluster/damage.js'
 import { testMore } from '../../support/tiers.mjs'
 
 const bytesOf = ([, value]) => Buffer.from(value?.base64 ?? '', 'base64')
@@ -36,7 +36,7 @@ async function start(t) {
       const [tabmq, ...modules] = await Promise.all(urls.map((url) => import(url)))
       Object.assign(globalThis, { tools: Object.assign({ tabmq }, ...modules) })
     },
-    ['/sdk/index.js', '/pages/damage.js', '/releases/dump.js'],
+    ['/sdk/index.js', '/pages/cluster/damage.js', '/releases/dump.js'],
   )
   return page
 }

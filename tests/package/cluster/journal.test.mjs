@@ -7,8 +7,8 @@ import { openBlank } from './tools.mjs'
 
 const LONG = { timeout: 360_000 }
 const call = (page, name, ...args) =>
-  page.evaluate(async ([name, args]) => (await import('/pages/journal.js'))[name](...args), [name, args])
-const stateOf = (page) => page.evaluate(async () => (await import('/pages/journal.js')).state)
+  page.evaluate(async ([name, args]) => (await import('/pages/cluster/journal.js'))[name](...args), [name, args])
+const stateOf = (page) => page.evaluate(async () => (await import('/pages/cluster/journal.js')).state)
 
 /** The number of entries in the journal of broker 1. */
 const entriesOf = (page) =>
@@ -42,7 +42,7 @@ for (const [sends, engine] of /** @type {const} */ ([
       })
       await call(page, 'start', 'orders')
       await assert.rejects(
-        page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', globalThis.report)),
+        page.evaluate(async () => (await import('/pages/cluster/journal.js')).produce('orders', globalThis.report)),
         /browser has been closed|Target (closed|crashed)/,
       )
       assert.ok(reports > sends)
@@ -61,7 +61,9 @@ for (const engine of ENGINES)
     async (t) => {
       const { page } = await openBlank(t, { engine })
       await call(page, 'start', 'orders')
-      await page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', (acked) => acked < 800))
+      await page.evaluate(async () =>
+        (await import('/pages/cluster/journal.js')).produce('orders', (acked) => acked < 800),
+      )
       await call(page, 'kill', 1)
       const damaged = await page.evaluate(async () => {
         const of = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)))
@@ -100,7 +102,7 @@ for (const megabytes of [80, 40])
       await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: megabytes * 1e6 })
       await call(page, 'start', 'first', 'second')
       await page.evaluate(
-        async () => void (await import('/pages/journal.js')).produce('first', () => true).catch(() => {}),
+        async () => void (await import('/pages/cluster/journal.js')).produce('first', () => true).catch(() => {}),
       )
       await until('the quota is reached', async () => (await stateOf(page)).isFull, { timeoutMs: 90_000 })
       const { acked } = await stateOf(page)
@@ -108,7 +110,9 @@ for (const megabytes of [80, 40])
       await call(page, 'start')
       assert.equal(await call(page, 'check', 'first', acked), acked)
       await call(page, 'remove', 'first')
-      await page.evaluate(async () => (await import('/pages/journal.js')).produce('second', (acked) => acked < 2000))
+      await page.evaluate(async () =>
+        (await import('/pages/cluster/journal.js')).produce('second', (acked) => acked < 2000),
+      )
       assert.equal(await call(page, 'check', 'second', 2000), 2000)
     },
   )

@@ -18,7 +18,7 @@ async function smallSite(t, browser) {
   const warnings = []
   page.on('console', (message) => message.text().startsWith('tabmq:') && warnings.push(message.text()))
   const call = (name, ...args) =>
-    page.evaluate(async ([name, args]) => (await import('/pages/quota.js'))[name](...args), [name, args])
+    page.evaluate(async ([name, args]) => (await import('/pages/cluster/quota.js'))[name](...args), [name, args])
   const devtools = await browser.context.newCDPSession(page)
   const setQuota = (quotaSize) => devtools.send('Storage.overrideQuotaForOrigin', { origin, quotaSize })
   /** Lowers the quota, so that a write fits only after so many parts of the reserve are released. */
@@ -114,6 +114,6 @@ for (const engine of ENGINES)
 testMore('in Firefox a cluster at its quota reopens, reads and deletes', { timeout: 300_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openFirefox(t, { prefs: { 'dom.quotaManager.temporaryStorage.fixedLimit': QUOTA / 1024 } })
-  const { acked } = await runPage(browser, site.url, { module: 'quota', call: 'fillAndRecover' })
+  const { acked } = await runPage(browser, site.url, { module: 'cluster/quota', call: 'fillAndRecover' })
   assert.ok(acked > 0)
 })

@@ -9,7 +9,7 @@ import { openBlank } from './tools.mjs'
 async function start(t) {
   const { site, browser, page } = await openBlank(t)
   await page.evaluate(async () => {
-    Object.assign(globalThis, { tools: await import('/pages/recovery.js') })
+    Object.assign(globalThis, { tools: await import('/pages/cluster/recovery.js') })
   })
   return { site, browser, page }
 }

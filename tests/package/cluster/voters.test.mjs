@@ -16,7 +16,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
       const browser = await open(t)
       if (!browser) return
       const { before, after, added, more, roles, fewer, acked, rows } = await runPage(browser, site.url, {
-        module: 'leaving-voter',
+        module: 'cluster/leaving-voter',
         call: 'leave',
       })
       const others = [1, 2, 3].filter((id) => id !== before.leaderId)
@@ -30,7 +30,11 @@ for (const [name, open] of Object.entries(BROWSERS)) {
       assert.equal(acked, rows)
 
       // A page that opens the cluster later finds the remaining brokers and all records.
-      const later = await runPage(browser, site.url, { module: 'leaving-voter', call: 'openLater', options: { acked } })
+      const later = await runPage(browser, site.url, {
+        module: 'cluster/leaving-voter',
+        call: 'openLater',
+        options: { acked },
+      })
       assert.deepEqual([later.read.count, later.read.wrong], [acked, []])
       assert.equal(ids(later.voters), ids(others))
       assert.equal(ids(later.shown), ids([...others, 4, 5]))

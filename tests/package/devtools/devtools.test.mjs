@@ -262,5 +262,8 @@ for (const name of ['Firefox', 'WebKit'])
   testByName(`the panel and a lesson work in ${name}`, async (t) => {
     const [site, browser] = [await startSite(t), await BROWSERS[name](t)]
     if (browser)
-      assert.equal((await runPage(browser, site.url, { module: 'devtools', call: 'show' })).mode, 'CSS1Compat')
+      assert.equal(
+        (await runPage(browser, site.url, { module: 'embedding/devtools', call: 'show' })).mode,
+        'CSS1Compat',
+      )
   })

@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import { defer, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
-const scenario = '/pages/files.js'
+const scenario = '/pages/cluster/files.js'
 
 /** Shortens long values to their beginning and length, so that differences are readable. */
 const brief = (records) =>

@@ -6,7 +6,7 @@ import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 test('a page can pass the values of an iframe, and a joined tab can pass proxies', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const found = await runPage(await BROWSERS.Chromium(t), site.url, {
-    module: 'foreign-values',
+    module: 'embedding/foreign-values',
     call: 'useForeignValues',
   })
   assert.deepEqual(found, { read: ['copy hi 1', 'orders hi 1'], role: 'joined', killed: 'frozen' })

@@ -10,7 +10,7 @@ const ACTIONS = ['open', 'open', 'open', 'abort', 'abort', 'close', 'destroy', '
 
 test('an effect that runs twice gets a working cluster', { timeout: 180_000 }, async (t) => {
   const site = await startSite(t)
-  await runPage(await BROWSERS.Chromium(t), site.url, { module: 'overlaps', call: 'strictMode' })
+  await runPage(await BROWSERS.Chromium(t), site.url, { module: 'embedding/overlaps', call: 'strictMode' })
 })
 
 test('random orders of calls leave no lock and no worker', { timeout: SEEDS * 30_000 }, async (t) => {
@@ -21,6 +21,9 @@ test('random orders of calls leave no lock and no worker', { timeout: SEEDS * 30
     const action = (step) => (step === 0 ? 'open' : ACTIONS[random(ACTIONS.length)])
     const steps = Array.from({ length: 8 }, (_, step) => [action(step), random(12), random(2 ** random(6))])
     const order = JSON.stringify({ name: `seed-${seed}`, steps })
-    await assert.doesNotReject(page.evaluate(`import('/pages/overlaps.js').then((it) => it.inOrder(${order}))`), order)
+    await assert.doesNotReject(
+      page.evaluate(`import('/pages/embedding/overlaps.js').then((it) => it.inOrder(${order}))`),
+      order,
+    )
   }
 })

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { setImmediate as nextTask } from 'node:timers/promises'
 import { openQueues, webSocketFactory } from '../../../dist/sdk/amqp.node.js'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { countConnections } from '../../support/pages/throwaway.js'
+import { countConnections } from '../../support/pages/kafka/throwaway.js'
 import { seeded } from '../../support/seeded.mjs'
 
 const SEEDS = Number(process.env.TABMQ_SEEDS ?? 8)

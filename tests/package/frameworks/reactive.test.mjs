@@ -4,7 +4,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { bundlers } from '../bundlers/tools.mjs'
-import { reactive } from '../../support/pages/reactive.js'
+import { reactive } from '../../support/pages/embedding/reactive.js'
 import { test, testMore } from '../../support/tiers.mjs'
 import { callEverything } from './every-call.mjs'
 

@@ -14,7 +14,7 @@ testMore(
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
     const wrong = await page.evaluate(async (points) => {
-      const { actions, drive, modes, prepare } = await import('/pages/consuming.js')
+      const { actions, drive, modes, prepare } = await import('/pages/kafka/consuming.js')
       const cluster = await prepare()
       const wrong = []
       // Each case has its own group and mostly waits, so the modes run side by side.
@@ -47,7 +47,7 @@ testMore(
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
     const wrong = await page.evaluate(async () => {
-      const { close, modes } = await import('/pages/consuming.js')
+      const { close, modes } = await import('/pages/kafka/consuming.js')
       const wrong = [...(await close('eachMessage', 1)), ...(await close('eachBatch', 12))]
       for (const mode of modes) wrong.push(...(await close(mode, 4)))
       return wrong
@@ -63,7 +63,7 @@ test(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
-    const found = await page.evaluate(async () => (await import('/pages/consuming.js')).follow())
+    const found = await page.evaluate(async () => (await import('/pages/kafka/consuming.js')).follow())
     assert.deepEqual(found, {
       live: ['0-live', '1-live'],
       all: 14,

@@ -143,7 +143,7 @@ testMore('what programs written for kafkajs rely on is so here', { timeout: 180_
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)
-  const seen = await page.evaluate(async () => (await import('/pages/habits.js')).all())
+  const seen = await page.evaluate(async () => (await import('/pages/kafka/habits.js')).all())
   const wrong = Object.keys(RIGHT)
     .filter((name) => !isDeepStrictEqual(seen[name], RIGHT[name]))
     .map((name) => ({ name, seen: seen[name] }))
@@ -158,7 +158,7 @@ test(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
-    const { endings } = await page.evaluate(async () => (await import('/pages/habits.js')).closing())
+    const { endings } = await page.evaluate(async () => (await import('/pages/kafka/habits.js')).closing())
     const closed = "KafkaJSNonRetriableError: The cluster 'closing' is closed in this tab"
     assert.deepEqual(endings, [closed, closed, closed, closed, closed, undefined])
   },

@@ -60,7 +60,7 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
-    const found = await page.evaluate(async () => (await import('/pages/shapes.js')).compare())
+    const found = await page.evaluate(async () => (await import('/pages/kafka/shapes.js')).compare())
     assert.deepEqual(
       found.results.filter((difference) => !EVENT_ID.test(difference)),
       DIFFERENT,

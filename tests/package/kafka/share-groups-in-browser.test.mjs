@@ -10,7 +10,7 @@ test(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
-    const found = await page.evaluate(async () => (await import('/pages/share-groups.js')).divide())
+    const found = await page.evaluate(async () => (await import('/pages/kafka/share-groups.js')).divide())
     assert.deepEqual(found, {
       // Each value with its delivery counts.
       deliveries: { bad: [1], invalid: [1], fails: [1, 2], released: [1, 2], ...Object.fromEntries(found.plain) },
@@ -27,7 +27,7 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
-    const found = await page.evaluate(async () => (await import('/pages/share-groups.js')).handOver())
+    const found = await page.evaluate(async () => (await import('/pages/kafka/share-groups.js')).handOver())
     assert.deepEqual(found, { first: ['0'], second: ['1', '2', '3', '4'], lost: [] })
   },
 )
@@ -39,7 +39,7 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
-    const found = await page.evaluate(async () => (await import('/pages/share-groups.js')).explicit())
+    const found = await page.evaluate(async () => (await import('/pages/kafka/share-groups.js')).explicit())
     assert.deepEqual(found, {
       // Each value with its delivery count. "left" was not acknowledged.
       deliveries: ['again 1', 'again 2', 'bad 1', 'first 1', 'left 1', 'second 1', 'slow 1'],
@@ -56,6 +56,6 @@ testMore(
 testMore('a handler that disconnects its own worker goes on, and its record is accepted', async (t) => {
   const site = await startSite(t)
   const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
-  const found = await page.evaluate(async () => (await import('/pages/share-groups.js')).enough())
+  const found = await page.evaluate(async () => (await import('/pages/kafka/share-groups.js')).enough())
   assert.deepEqual(found, { steps: ['wanted', 'DISCONNECT'], offset: '1' })
 })

@@ -12,7 +12,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
       const site = await startSite(t)
       const browser = await open(t)
       if (!browser) return
-      const work = { module: 'stopping', call: 'inPage', options: { isV8: name === 'Chromium' } }
+      const work = { module: 'kafka/stopping', call: 'inPage', options: { isV8: name === 'Chromium' } }
       const { inside, outside, afterClose } = await runPage(browser, site.url, work)
       assert.deepEqual([inside, outside, afterClose], [['0,1,2,stopped,committed 3'], ['0,committed 1'], '3'])
       assert.deepEqual(await runPage(browser, site.url, { ...work, call: 'inShareGroup' }), ['1', '1', '1'])

@@ -12,7 +12,7 @@ import {
   stopInside,
   stopOutside,
   withOrders,
-} from '../../support/pages/stopping.js'
+} from '../../support/pages/kafka/stopping.js'
 import { until } from '../../support/node.mjs'
 
 const IN_TIME = { timeout: 60_000 }

@@ -10,7 +10,7 @@ test('a joined tab reuses its connections, and closed clusters are freed', { tim
   for (const role of ['owner', 'joined']) {
     const tab = await browser.open(`${site.url}/pages/blank.html`)
     const opened = await tab.evaluate(`(async () => {
-      globalThis.tools = await import('/pages/throwaway.js')
+      globalThis.tools = await import('/pages/kafka/throwaway.js')
       globalThis.cluster = await (await import('/sdk/index.js')).createCluster({ profile: 'lab', topics: ['orders'] })
       return cluster.role
     })()`)

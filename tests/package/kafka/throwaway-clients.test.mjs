@@ -4,7 +4,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { test } from 'node:test'
 import { connectKafka, partitionOfKey } from '../../../dist/sdk/node.js'
 import { defer, open, sendTo, until } from '../../support/node.mjs'
-import { countConnections, throwAway, times } from '../../support/pages/throwaway.js'
+import { countConnections, throwAway, times } from '../../support/pages/kafka/throwaway.js'
 
 /** Of clients with the same options. A producer has two connections to a broker, an admin has one. */
 const ENGINES = 16

@@ -23,7 +23,7 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
-    const { own, kafkajs } = await page.evaluate(async () => (await import('/pages/transactions.js')).run())
+    const { own, kafkajs } = await page.evaluate(async () => (await import('/pages/kafka/transactions.js')).run())
     // kafkajs speaks an older version of EndTxn, which has another error for it (KIP-588).
     assert.deepEqual(own, { ...EXPECTED, fenced: 'PRODUCER_FENCED' })
     assert.deepEqual(kafkajs, { ...EXPECTED, fenced: 'INVALID_PRODUCER_EPOCH' })

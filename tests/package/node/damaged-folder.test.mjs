@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import * as tabmq from '../../../dist/sdk/node.js'
 import { assertOnlyDamageIsLost, casesOf, optionsOf } from '../../support/damage-table.mjs'
 import { open } from '../../support/node.mjs'
-import { fill, nameOf, salvaged, served } from '../../support/pages/damage.js'
+import { fill, nameOf, salvaged, served } from '../../support/pages/cluster/damage.js'
 import { test, testMore } from '../../support/tiers.mjs'
 import { contentsOf, scratch, valuesOf } from './folder-tools.mjs'
 

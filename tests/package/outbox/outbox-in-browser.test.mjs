@@ -64,10 +64,10 @@ async function startShop(t) {
   return shop
 }
 
-/** @param {import('../../support/browser.mjs').Page} page @param {string} name of a function of pages/outbox.js @param {...any} args */
+/** @param {import('../../support/browser.mjs').Page} page @param {string} name of a function of pages/kafka/outbox.js @param {...any} args */
 const call = (page, name, ...args) =>
   page.evaluate(
-    async ([name, args]) => (await import('/pages/outbox.js'))[name](...args),
+    async ([name, args]) => (await import('/pages/kafka/outbox.js'))[name](...args),
     /** @type {const} */ ([name, args]),
   )
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { open, until } from '../../support/node.mjs'
-import { bodiesOf } from '../../support/pages/stompjs.js'
+import { bodiesOf } from '../../support/pages/queues/stompjs.js'
 import { testMore } from '../../support/tiers.mjs'
 import { over, stompjs } from './tools.mjs'
 

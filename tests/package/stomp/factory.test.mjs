@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues, webSocketFactory } from '../../../dist/sdk/amqp.node.js'
 import { open, until } from '../../support/node.mjs'
-import { EXCHANGED, exchange } from '../../support/pages/stompjs.js'
+import { EXCHANGED, exchange } from '../../support/pages/queues/stompjs.js'
 import { ONE_BROKER, stompjs } from './tools.mjs'
 
 test("a cluster's factory opens the queues whenever they are closed, until the cluster closes", async (t) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { openChromium } from '../../support/browser.mjs'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { open } from '../../support/node.mjs'
-import { EXCHANGED } from '../../support/pages/stompjs.js'
+import { EXCHANGED } from '../../support/pages/queues/stompjs.js'
 import { testIn, testMore } from '../../support/tiers.mjs'
 import { ONE_BROKER, startStompSite } from './tools.mjs'
 
@@ -13,7 +13,7 @@ for (const [name, openBrowser] of Object.entries(BROWSERS))
   testIn(name)(`stompjs works in ${name}`, LIMIT, async (t) => {
     const [site, browser] = [await startStompSite(t), await openBrowser(t)]
     if (!browser) return
-    const run = (call, options) => runPage(browser, site.url, { module: 'stomp', call, options })
+    const run = (call, options) => runPage(browser, site.url, { module: 'queues/stomp', call, options })
     await t.test('messages, acks, a durable subscription and a schedule survive a reload and a kill', async () => {
       assert.deepEqual(await run('beforeReload'), EXCHANGED)
       assert.deepEqual(await run('afterReload'), {
@@ -38,7 +38,7 @@ for (const [name, openBrowser] of Object.entries(BROWSERS))
 testMore('two tabs share a topic, and the second goes on with the queues when the first closes', LIMIT, async (t) => {
   const [site, browser] = [await startStompSite(t), await openChromium(t)]
   const call = (page, name, ...args) =>
-    page.evaluate(async ([name, args]) => (await import('/pages/stomp.js'))[name](...args), [name, args])
+    page.evaluate(async ([name, args]) => (await import('/pages/queues/stomp.js'))[name](...args), [name, args])
   const tabs = [await browser.open(`${site.url}/pages/blank.html`), await browser.open(`${site.url}/pages/blank.html`)]
   for (const tab of tabs) await call(tab, 'joinChat')
   for (const [at, tab] of tabs.entries()) await call(tab, 'send', '/topic/chat', `of tab ${at}`)

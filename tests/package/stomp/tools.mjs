@@ -3,7 +3,7 @@ import { Client } from '@stomp/stompjs'
 import WebSocket from 'ws'
 import { startSite } from '../../support/browser.mjs'
 import { defer, fromRoot } from '../../support/node.mjs'
-import { connect } from '../../support/pages/stompjs.js'
+import { connect } from '../../support/pages/queues/stompjs.js'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -14,7 +14,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
       if (!browser) return
       const profile = name === 'Chromium' ? 'kafka' : 'lab'
       for (const visit of ['first visit', 'after a reload', 'after another reload']) {
-        const work = { module: 'leaving', call: 'firstRecord', options: { profile } }
+        const work = { module: 'tabs/leaving', call: 'firstRecord', options: { profile } }
         const { value, openedMs, runMs, firstMs } = await runPage(browser, site.url, work)
         assert.equal(value, 'two apples')
         t.diagnostic(
@@ -34,7 +34,7 @@ testMore(
     for (const groupProtocol of ['classic', 'consumer']) {
       const found = []
       for (const isFirst of [true, false, false]) {
-        const work = { module: 'leaving', call: 'staticMember', options: { groupProtocol, isFirst } }
+        const work = { module: 'tabs/leaving', call: 'staticMember', options: { groupProtocol, isFirst } }
         found.push((await runPage(browser, site.url, work)).partitions)
       }
       assert.deepEqual(found, Array(3).fill(found[0]), groupProtocol)
@@ -45,7 +45,9 @@ testMore(
 testMore('a worker that was terminated leaves its group when its client is ended', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
-  const { partitions, staying } = await page.evaluate(async () => (await import('/pages/leaving.js')).endedWorker())
+  const { partitions, staying } = await page.evaluate(async () =>
+    (await import('/pages/tabs/leaving.js')).endedWorker(),
+  )
   assert.equal(staying, 1, 'with leaveGroups: false the member stays')
   assert.deepEqual(partitions, [0, 1])
 })
@@ -60,8 +62,8 @@ for (const how of ['closed', 'left']) {
       const openMember = async (isFirst) => {
         const page = await browser.open(`${site.url}/pages/blank.html`)
         await page.evaluate(async (isFirst) => {
-          const { open, createOrders, startReading } = await import('/pages/tabs.js')
-          const { PATIENT } = await import('/pages/leaving.js')
+          const { open, createOrders, startReading } = await import('/pages/tabs/tabs.js')
+          const { PATIENT } = await import('/pages/tabs/leaving.js')
           await open()
           if (isFirst) await createOrders()
           await startReading('team', 'orders', PATIENT)

@@ -16,7 +16,7 @@ test(
       const cluster = await createCluster({ name: 'lent', brokers: 3, profile: 'lab' })
       const admin = cluster.kafka().admin()
       await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 5, replicationFactor: 3 }] })
-      const worker = new Worker('/pages/lent-worker.js', { type: 'module' })
+      const worker = new Worker('/pages/tabs/lent-worker.js', { type: 'module' })
       const ask = (message, transfer = []) =>
         new Promise((resolve) => {
           worker.onmessage = ({ data }) => resolve(data)

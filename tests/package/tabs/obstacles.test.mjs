@@ -31,7 +31,7 @@ testMore(
       { timeoutMs: 60_000 },
     )
     const starts = await second.evaluate(async () => {
-      const { here } = await import('/pages/tabs.js')
+      const { here } = await import('/pages/tabs/tabs.js')
       const { cluster } = here()
       const starts = (here().starts = [])
       cluster.on('event', (event) => {
@@ -68,7 +68,7 @@ testMore('who asks not to share is told so, also by an owner that does not', { t
   } = await openTabs(t, 1)
   const errorIn = (page, options) =>
     page.evaluate(async (options) => {
-      const { open } = await import('/pages/tabs.js')
+      const { open } = await import('/pages/tabs/tabs.js')
       return open(options).then(
         () => null,
         ({ name, message }) => ({ name, message }),

@@ -10,7 +10,11 @@ testMore('a page in the back/forward cache', { timeout: 300_000 }, async (t) => 
   if (!webkit) return
   let visit = 0
   const open = (options) =>
-    runPage(webkit, site.url, { module: 'page-cache', call: 'keepWriting', options: { ...options, visit: visit++ } })
+    runPage(webkit, site.url, {
+      module: 'tabs/page-cache',
+      call: 'keepWriting',
+      options: { ...options, visit: visit++ },
+    })
   const leave = () => webkit.navigate(`${site.url}/pages/blank.html`)
   // A page that is loaded again has no mark.
   const back = async (mark) => {

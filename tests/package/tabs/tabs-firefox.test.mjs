@@ -10,7 +10,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const firefox = await openFirefox(t, { scriptTimeoutMs: 120_000 })
-    /** Calls a function of pages/tabs.js in the current tab. @param {string} call @param {...any} args */
+    /** Calls a function of pages/tabs/tabs.js in the current tab. @param {string} call @param {...any} args */
     const run = async (call, ...args) => {
       const answer = await firefox.executeAsync(
         `const [call, args, done] = arguments

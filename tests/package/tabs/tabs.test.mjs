@@ -27,7 +27,7 @@ test(
     await createOrders(second)
     const produce = (page, from) =>
       page.evaluate(async (from) => {
-        const { here } = await import('/pages/tabs.js')
+        const { here } = await import('/pages/tabs/tabs.js')
         const messages = Array.from({ length: 100 }, (_, at) => ({ key: `k${at % 5}`, value: `${from}:${at}` }))
         await here().cluster.kafka().producer().send({ topic: 'orders', messages })
       }, from)
@@ -40,7 +40,7 @@ test(
       assert.deepEqual((await readAll(page)).map(({ value }) => value).sort(), expected)
     }
     const killed = await second.evaluate(async () => {
-      const { here } = await import('/pages/tabs.js')
+      const { here } = await import('/pages/tabs/tabs.js')
       const { cluster } = here()
       const events = []
       cluster.on('event', (event) => {
@@ -76,7 +76,7 @@ test(
     assert.deepEqual(killed.servers, ['broker-1:9092', 'broker-2:9092', 'broker-3:9092'])
     assert.ok(killed.quota)
     const topicsAfterReset = await second.evaluate(async () => {
-      const { cluster } = (await import('/pages/tabs.js')).here()
+      const { cluster } = (await import('/pages/tabs/tabs.js')).here()
       await cluster.reset()
       return cluster.kafka().admin().listTopics()
     })
@@ -90,7 +90,7 @@ testMore('a group spreads over tabs, and goes on without a tab that is closed', 
   } = await openTabs(t, 3)
   await createOrders(first)
   for (const page of [first, second, third])
-    await page.evaluate(async () => (await import('/pages/tabs.js')).startReading('team'))
+    await page.evaluate(async () => (await import('/pages/tabs/tabs.js')).startReading('team'))
   const assigned = (page) => page.evaluate(() => [.../** @type {any} */ (globalThis).assigned])
   await until('each tab has a partition', async () => {
     const all = await Promise.all([first, second, third].map(assigned))
@@ -122,7 +122,7 @@ for (const how of ['closed', 'crashed']) {
       const [first, second, third] = tabs
       await createOrders(first)
       for (const [at, page] of tabs.entries()) await startLoad(page, 'abc'[at])
-      await third.evaluate(async () => (await import('/pages/tabs.js')).startReading('watchers'))
+      await third.evaluate(async () => (await import('/pages/tabs/tabs.js')).startReading('watchers'))
       await moreAcked(second, 50)
       const fromFirst = await first.evaluate(() => /** @type {any} */ (globalThis).load.acked)
       if (how === 'closed') await first.close()
@@ -210,12 +210,12 @@ testMore(
         )
       }, value)
     await third.evaluate(async () => {
-      const deaf = await (await import('/pages/tabs.js')).deafClient()
+      const deaf = await (await import('/pages/tabs/tabs.js')).deafClient()
       await deaf.admin.fetchTopicOffsets('orders')
     })
     assert.equal(await send('before'), 'acked')
     // If this write came after the takeover, a broker would learn that it is fenced, and stop answering.
-    await third.evaluate(async () => (await import('/pages/tabs.js')).checkpointed(1))
+    await third.evaluate(async () => (await import('/pages/tabs/tabs.js')).checkpointed(1))
     await third.evaluate(() => /** @type {any} */ (globalThis).deaf.close())
 
     // Freezes only the page's own thread; its workers keep running.
@@ -336,7 +336,7 @@ testMore(
     } = await openTabs(t, 2)
     await createOrders(first)
     for (const page of [first, second])
-      await page.evaluate(async () => (await import('/pages/closing.js')).beginWaiting())
+      await page.evaluate(async () => (await import('/pages/cluster/closing.js')).beginWaiting())
     const endings = (page) => page.evaluate(() => /** @type {any} */ (globalThis).endings)
     assert.deepEqual([await endings(first), await endings(second)], [{}, {}], 'they wait')
     await second.evaluate(() => /** @type {any} */ (globalThis).cluster.destroy())
@@ -365,7 +365,7 @@ testMore(
     const second = await browser.open(`${site.url}/pages/blank.html`)
     const error = await second.evaluate(async () => {
       delete (/** @type {any} */ (globalThis).SharedWorker)
-      const { open, here } = await import('/pages/tabs.js')
+      const { open, here } = await import('/pages/tabs/tabs.js')
       const waits = [{ signal: AbortSignal.timeout(500) }, {}].map((options) => open({ wait: true, ...options }))
       here().waits = Promise.all(
         waits.map((wait) =>

@@ -24,18 +24,18 @@ export async function openTabs(t, count) {
 /** @param {Page} page @param {object} [options] */
 export const openIn = (page, options = {}) =>
   page.evaluate(async (options) => {
-    const { open } = await import('/pages/tabs.js')
+    const { open } = await import('/pages/tabs/tabs.js')
     return (await open(options)).role
   }, options)
 
 /** @param {Page} page */
-export const createOrders = (page) => page.evaluate(async () => (await import('/pages/tabs.js')).createOrders())
+export const createOrders = (page) => page.evaluate(async () => (await import('/pages/tabs/tabs.js')).createOrders())
 
 /** @param {Page} page @param {string} tab */
 export const startLoad = (page, tab) =>
-  page.evaluate(async (tab) => (await import('/pages/tabs.js')).startLoad(tab), tab)
+  page.evaluate(async (tab) => (await import('/pages/tabs/tabs.js')).startLoad(tab), tab)
 /** @param {Page} page */
-export const endLoad = (page) => page.evaluate(async () => (await import('/pages/tabs.js')).endLoad())
+export const endLoad = (page) => page.evaluate(async () => (await import('/pages/tabs/tabs.js')).endLoad())
 /** @param {Page} page */
 const acked = (page) => page.evaluate(() => /** @type {any} */ (globalThis).load.acked.length)
 /** @param {Page} page */
@@ -44,7 +44,7 @@ export const role = (page) => page.evaluate(() => /** @type {any} */ (globalThis
 export const ownersSeen = (page) =>
   page.evaluate(() => /** @type {any} */ (globalThis).owners.map(({ type, here, reason }) => ({ type, here, reason })))
 /** @param {Page} page */
-export const readAll = (page) => page.evaluate(async () => (await import('/pages/tabs.js')).readAll())
+export const readAll = (page) => page.evaluate(async () => (await import('/pages/tabs/tabs.js')).readAll())
 
 /** Waits until `more` more records are acked in a tab. @param {Page} page @param {number} more */
 export async function moreAcked(page, more) {

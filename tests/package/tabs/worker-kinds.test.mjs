@@ -16,7 +16,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
   testIn(name)(`in ${name}, each kind of worker gets clients or the true reason`, { timeout: 180_000 }, async (t) => {
     const folder = await temporaryProfile(t)
     await build({
-      entryPoints: [fromRoot('tests/support/pages/any-worker.js')],
+      entryPoints: [fromRoot('tests/support/pages/tabs/any-worker.js')],
       outfile: join(folder, 'worker.js'),
       bundle: true,
       plugins: [fromDist],
@@ -27,7 +27,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
     if (!browser) return
     const options = { bundle: '/app/built/worker.js' }
     const found = await runPage(browser, site.url, {
-      module: 'worker-kinds',
+      module: 'tabs/worker-kinds',
       call: 'useWorkers',
       options,
       timeoutMs: 90_000,

@@ -79,7 +79,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
     if (!browser) return
     const three = ['acks-1', 'exactly-once', 'poison']
     const ids = name === 'Chromium' ? LESSONS : three
-    const { found } = await runPage(browser, site.url, { module: 'lab', call: 'digests', options: { ids } })
+    const { found } = await runPage(browser, site.url, { module: 'embedding/lab', call: 'digests', options: { ids } })
     assert.deepEqual(found, Object.fromEntries(ids.map((id) => [id, nativeDigests(fileOf(id))])))
     for (const id of three) {
       const { steps, title } = await lessonOf(id)

@@ -1,5 +1,5 @@
 // Calls the functions of tabs.js by text messages, for drivers whose scripts can't access the page's modules.
-import * as tabs from './tabs.js'
+import * as tabs from './tabs/tabs.js'
 
 const say = (answer) => postMessage(JSON.stringify(answer), '*')
 

@@ -1,4 +1,4 @@
-// Calls what the address names (`?module=chaos&call=chaos&options={"seed":1}`) and writes the result to the body, for
+// Calls what the address names (`?module=cluster/chaos&call=chaos&options={"seed":1}`) and writes the result to the body, for
 // drivers whose scripts can't access the page's modules (every-browser.mjs).
 const asked = new URLSearchParams(location.search)
 const onStep = (/** @type {string} */ what) => {

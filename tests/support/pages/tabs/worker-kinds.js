@@ -28,9 +28,9 @@ export async function useWorkers({ bundle, onStep }) {
   }
 
   onStep('modules')
-  const shared = new SharedWorker('/pages/any-worker.js', { type: 'module' }).port
+  const shared = new SharedWorker('/pages/tabs/any-worker.js', { type: 'module' }).port
   const other = await createCluster({ storage: 'memory', topics: ['orders'] })
-  const dedicated = new Worker('/pages/any-worker.js', { type: 'module' })
+  const dedicated = new Worker('/pages/tabs/any-worker.js', { type: 'module' })
   return {
     kinds,
     withOwnWasm: await ask(shared, 'borrow', other.lend().port),

@@ -1,8 +1,8 @@
 // What the tests of tabmq/stomp do in a page. The site has stompjs's modules at /stompjs/.
 import { openQueues, webSocketFactory } from '/sdk/amqp.js'
-import { open } from './scenario.js'
+import { open } from '../scenario.js'
 import { bodiesOf, connect, exchange } from './stompjs.js'
-import { untilWith } from './until.js'
+import { untilWith } from '../until.js'
 
 const STOMPJS = '/stompjs/index.js'
 const { Client } = await import(STOMPJS)

@@ -1,6 +1,6 @@
 // What the tests of tabmq/amqp do in a tab, with the unmodified @cloudamqp/amqp-client.
-import { noise, open } from './scenario.js'
-import { untilWith } from './until.js'
+import { noise, open } from '../scenario.js'
+import { untilWith } from '../until.js'
 
 const until = untilWith({ timeoutMs: 60_000, pauseMs: 20 })
 const CLIENT = '/cloudamqp/amqp-websocket-client.mjs'

@@ -1,7 +1,7 @@
 // One program with transactions, on kafkajs and on the package's own clients.
 import { open } from '/pages/scenario.js'
 import { Kafka, logLevel } from '/dist-test/kafkajs.js'
-import { untilWith } from './until.js'
+import { untilWith } from '../until.js'
 
 const until = untilWith({ timeoutMs: 20_000, pauseMs: 10 })
 

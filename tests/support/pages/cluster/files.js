@@ -1,5 +1,5 @@
 // The part of files.test.mjs that runs in a page.
-import { leaderOf, open } from './scenario.js'
+import { leaderOf, open } from '../scenario.js'
 
 export { open }
 

@@ -1,6 +1,6 @@
 // Opens and ends stored clusters in random orders, and checks what is left.
 import { openQueues } from '/sdk/amqp.js'
-import { untilWith } from './until.js'
+import { untilWith } from '../until.js'
 
 const until = untilWith({ timeoutMs: 60_000, pauseMs: 10 })
 

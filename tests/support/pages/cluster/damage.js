@@ -1,7 +1,7 @@
 // Fills a cluster, and finds out what is left of it after damage. It runs in Node and in a page.
 
-/** @typedef {typeof import('../../../dist/sdk/index.js')} Package */
-/** @typedef {import('../../../dist/sdk/index.js').Cluster} Cluster */
+/** @typedef {typeof import('../../../../dist/sdk/index.js')} Package */
+/** @typedef {import('../../../../dist/sdk/index.js').Cluster} Cluster */
 
 /** The number of records of each topic, and their size. Each record is a batch of its own. */
 export const TOPICS = { rolled: [12, 3000], large: [3, 130_000], bundled: [16, 40], small: [16, 40], last: [16, 40] }

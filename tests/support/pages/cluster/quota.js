@@ -1,6 +1,6 @@
 // Steps with a cluster whose site has a small quota.
-import { noise, open } from './scenario.js'
-import { untilWith } from './until.js'
+import { noise, open } from '../scenario.js'
+import { untilWith } from '../until.js'
 
 const until = untilWith({ timeoutMs: 90_000, pauseMs: 20 })
 const BATCH = 10

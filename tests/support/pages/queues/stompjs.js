@@ -1,5 +1,5 @@
 // The unmodified @stomp/stompjs with promises, in Node and in a page.
-import { untilWith } from './until.js'
+import { untilWith } from '../until.js'
 
 const until = untilWith({ timeoutMs: 60_000, pauseMs: 5 })
 

@@ -2,7 +2,7 @@
 import { mountDevtools } from '/sdk/devtools.js'
 import '/sdk/elements.js'
 import { createCluster } from '/sdk/index.js'
-import { untilWith } from './until.js'
+import { untilWith } from '../until.js'
 
 const until = untilWith({ timeoutMs: 60_000, pauseMs: 50 })
 /** @param {string} tag */

@@ -1,7 +1,7 @@
 // Lets something happen at a consumer's n-th record, for each way to consume, and compares the records that handlers
 // have processed with the group's committed offsets, and with the records that the group's next member gets.
 import { createCluster } from '/sdk/index.js'
-import { untilWith } from './until.js'
+import { untilWith } from '../until.js'
 
 const TOPIC = 'records'
 const PARTITIONS = 2

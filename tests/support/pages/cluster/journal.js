@@ -1,5 +1,5 @@
 // Sends that spread small records over many partitions, so that brokers write them to their journals.
-import { open } from './scenario.js'
+import { open } from '../scenario.js'
 
 const [PARTITIONS, SEND_RECORDS] = [200, 400]
 let cluster

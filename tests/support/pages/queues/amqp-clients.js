@@ -1,7 +1,7 @@
 // Programs for RabbitMQ's clients in a page. `clients` has the exports of vendor/amqp-clients.js, or of an app's own bundle.
 import { openQueues } from '/sdk/amqp.js'
 import { createCluster } from '/sdk/index.js'
-import { reactive } from './reactive.js'
+import { reactive } from '../embedding/reactive.js'
 
 const COUNT = 2000
 const LARGE_BYTES = 5 << 20

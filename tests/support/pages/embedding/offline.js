@@ -1,6 +1,12 @@
 // The service worker of an app that opens without a network: it keeps the page, and the files of the package that
 // docs/browser/tabs.md lists.
-const FILES = ['/pages/blank.html', '/pages/embedded.js', '/sdk/index.js', '/sdk/tabmq_bg.wasm', '/sdk/hub.js']
+const FILES = [
+  '/pages/blank.html',
+  '/pages/embedding/embedded.js',
+  '/sdk/index.js',
+  '/sdk/tabmq_bg.wasm',
+  '/sdk/hub.js',
+]
 
 self.addEventListener('install', (/** @type {any} */ event) => {
   event.waitUntil(caches.open('app').then((cache) => cache.addAll(FILES)))

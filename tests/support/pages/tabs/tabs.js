@@ -1,6 +1,6 @@
 // Functions that tests with several tabs run in each tab.
 import { createCluster } from '/sdk/index.js'
-import { untilWith } from './until.js'
+import { untilWith } from '../until.js'
 
 const text = new TextDecoder()
 

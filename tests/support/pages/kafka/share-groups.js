@@ -1,6 +1,6 @@
 // Share consumers in one group, on a topic with one partition.
 import { RejectError, createCluster } from '/sdk/index.js'
-import { untilWith } from './until.js'
+import { untilWith } from '../until.js'
 
 const TOPIC = 'images'
 

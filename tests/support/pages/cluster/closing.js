@@ -1,5 +1,5 @@
 // Pending calls that can't end by themselves, when their cluster is closed: in this tab, and in a worker with a lent client.
-import { here } from '/pages/tabs.js'
+import { here } from '/pages/tabs/tabs.js'
 
 /**
  * Calls a client's methods that can't end by themselves.
@@ -29,7 +29,7 @@ export async function beginWaiting() {
   await callAll(cluster, (name, ending) => {
     endings[name] = ending
   })
-  const worker = new Worker('/pages/closing-worker.js', { type: 'module' })
+  const worker = new Worker('/pages/cluster/closing-worker.js', { type: 'module' })
   const { port } = cluster.lend()
   await new Promise((resolve) => {
     worker.onmessage = ({ data }) => {

@@ -1,7 +1,7 @@
 // Random faults, determined by a seed, in a cluster under load. Afterwards reads and checks all records.
 import { createCluster } from '/sdk/index.js'
-import { leaderOf } from './scenario.js'
-import { untilWith } from './until.js'
+import { leaderOf } from '../scenario.js'
+import { untilWith } from '../until.js'
 
 const TOPIC = 'orders'
 const PARTITIONS = 3

@@ -1,7 +1,7 @@
 // Behaviour on which programs written for kafkajs 2.2 rely. Each case gets helpers for a cluster and returns what it observed;
 // the test has the expected values.
 import * as sdk from '/sdk/index.js'
-import { untilWith } from './until.js'
+import { untilWith } from '../until.js'
 
 const until = untilWith({ timeoutMs: 25_000, pauseMs: 5 })
 

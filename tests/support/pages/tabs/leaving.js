@@ -1,6 +1,6 @@
 // Members of groups whose page, tab or worker ends without LeaveGroup.
 import { createCluster } from '/sdk/index.js'
-import { reach } from '/pages/tabs.js'
+import { reach } from '/pages/tabs/tabs.js'
 
 /** Longer than any test, so a test that needs the end of a session fails. */
 export const PATIENT = { sessionTimeout: 25 * 60_000, rebalanceTimeout: 25 * 60_000 }
@@ -41,7 +41,7 @@ export async function endedWorker() {
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2 }] })
   for (const [groupId, how] of Object.entries({ staying: { leaveGroups: false }, team: undefined })) {
     const { port, end } = cluster.lend()
-    const worker = new Worker('/pages/lent-member.js', { type: 'module' })
+    const worker = new Worker('/pages/tabs/lent-member.js', { type: 'module' })
     const joined = new Promise((resolve) => {
       worker.onmessage = resolve
     })

@@ -1,6 +1,6 @@
 // A page that writes and reads all the time, for tests of the back/forward cache.
-import { open } from './scenario.js'
-import { untilWith } from './until.js'
+import { open } from '../scenario.js'
+import { untilWith } from '../until.js'
 
 const until = untilWith({ timeoutMs: 60_000, pauseMs: 20 })
 const WRITERS = 3

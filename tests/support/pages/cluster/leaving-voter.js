@@ -1,6 +1,6 @@
 // A voter that leads the quorum leaves the cluster while records are written, and voters come and go after it.
-import { flights, open, produceAll, readAll } from './scenario.js'
-import { untilWith } from './until.js'
+import { flights, open, produceAll, readAll } from '../scenario.js'
+import { untilWith } from '../until.js'
 
 const until = untilWith({ timeoutMs: 60_000, pauseMs: 50 })
 const TOPIC = 'flights'

@@ -1,5 +1,5 @@
 // Damages a broker's storage, as disks and crashes do.
-import { open } from './scenario.js'
+import { open } from '../scenario.js'
 
 export { salvage } from '/sdk/index.js'
 
