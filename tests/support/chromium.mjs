@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { serve } from '../../scripts/serve.mjs'
 import { findBrowsers } from './find-browsers.mjs'
 import { fromRoot } from './root.mjs'
+import { LATE_TIER_UP } from './v8-flags.mjs'
 
 /**
  * @typedef {import('playwright-core').BrowserContext} BrowserContext
@@ -81,6 +82,7 @@ export async function launch(profile, { options, args = [], engine }) {
       '--disable-sync',
       // No origin lives long enough for compiled scripts to be worth storing.
       '--v8-cache-options=none',
+      `--js-flags=${LATE_TIER_UP}`,
       `--disable-features=${UNUSED_FEATURES.concat(engine === 'LevelDB' ? SQLITE : [])}`,
       ...(engine === 'SQLite' ? [`--enable-features=${SQLITE}`] : []),
       ...args,
