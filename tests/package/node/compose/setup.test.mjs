@@ -227,6 +227,12 @@ test('a SCRAM password that a script may take away is not accepted', (t) => {
   for (const [script, password] of [
     [`${set('a')} && exit 0; ${set('b')}`],
     [`${set('a')}; ${remove}`],
+    [`trap end EXIT; end() { ${remove}; }; ${set('a')}`],
+    [`${set('a')}; ${remove.replace('kafka-configs', '$(which kafka-configs)')}`],
+    [`${set('a')}; ${set('b').replace(' u ', ' $(whoami) ')}`],
+    [`${set('a')}; kafka-configs --alter --user u --add-config-file new`],
+    [`${set('a')}; kafka-configs --alter --user u --delete-config $(mechanism)`],
+    [`trap 'exit 1' TERM; ${set('a')}; kafka-configs --alter --user u --add-config producer_byte_rate=$(rate)`, 'a'],
     [`${set('a')}; is-prod && rpk security user delete u`],
     [`${remove}; ${set('a')}; ${set('b')}`, 'b'],
     ['rpk security user create u -p a || rpk security user update u --new-password a', 'a'],
@@ -270,6 +276,8 @@ test('a password that a script may change closes the ports, unless it stays the 
     'bash -c "</dev/tcp/mq/5672"',
   ])
     assert.equal(doubtsOf(`${probe} && exit 0; rabbitmqctl delete_user guest`), 1, probe)
+  assert.equal(doubtsOf("trap 'rabbitmqctl delete_user guest' EXIT"), 1)
+  assert.equal(doubtsOf('curl -sXDELETE mq:15672/api/users/guest'), 1)
   const anew = 'rabbitmqctl delete_user guest; rabbitmqctl add_user guest p'
   assert.equal(doubtsOf(`${anew}; is-prod && rabbitmqctl delete_user guest`), 1)
   assert.equal(doubtsOf(`until { ${anew}; }; do sleep 1; done`), 0)

@@ -111,8 +111,8 @@ function readScripts(starts, files, assumes, missing) {
   let mode = { isUnsure: false, isUnlikely: false, isAsked: false, call: '' }
   let [budget, depth] = [BUDGET, 0]
   const isSure = () => !mode.isUnsure && !mode.isUnlikely && maybe.size === 0
-  /** The words that may name a script, and the texts of the scripts that were read. @type {Set<string>[]} */
-  const [named, followed] = [new Set(), new Set()]
+  /** The words that may name a script, the texts of the scripts that were read, and those of traps. @type {Set<string>[]} */
+  const [named, followed, traps] = [new Set(), new Set(), new Set()]
 
   /** @param {string} name @param {string[]} values */
   function assign(name, values) {
@@ -473,6 +473,7 @@ function readScripts(starts, files, assumes, missing) {
     else if (name === 'cd') assign('PWD', [pathOf(rest[0] ?? UNKNOWN)])
     else if (name === 'set' && rest[0] === '--') assign('@', rest.slice(1))
     else if (name === 'set' && errexit) assign('-e', [errexit[1]])
+    else if (name === 'trap') traps.add(rest.find((word) => word !== '--') ?? '')
     else if (name === 'unset') for (const one of names) assign(one, [])
     else if (name === 'getopts') for (const one of [...names, 'OPTARG']) assign(one, [UNKNOWN])
     else if (name === 'printf' && rest[0] === '-v') assign(rest[1], [UNKNOWN])
@@ -595,6 +596,7 @@ function readScripts(starts, files, assumes, missing) {
     variables.set('PWD', folder ? [folder] : undefined)
     if (words.length > 0) apart(() => visit(words, UNKNOWN))
   }
+  for (const text of traps) if ((budget -= text.length) > 0) aside(() => walk(parse(text)))
   // Any program may run a script that it is given, as `tini` does.
   for (const word of named) {
     if ((budget -= files.targets.length * WORD_COST) <= 0) break

@@ -111,9 +111,12 @@ export function usersOfCommands(commands) {
 export function revokedBy(words) {
   const [, verb] = /^rpk user (delete|update)$/.exec(changeOf(words) ?? '') ?? []
   const configs = flagValues(words, '--add-config', '--delete-config').join()
-  if (!verb && !(changeOf(words) && configs.includes('SCRAM'))) return []
+  const hasUnknownKeys =
+    flagValues(words, '--add-config-file').length > 0 || configs.replace(/=[^,]*/g, '').includes(UNKNOWN)
+  const isAnyMechanism = Boolean(verb) || (hasUnknownKeys && words.some((word) => /^--user\b|(^|=)users$/.test(word)))
+  if (!changeOf(words) || !(isAnyMechanism || configs.includes('SCRAM'))) return []
   const [entity = UNKNOWN] = verb ? flagValues(words, verb) : flagValues(words, '--entity-name', '--user')
-  const isAnyone = (entity.includes(UNKNOWN) || entity.startsWith('-')) && !configs.includes('=')
+  const isAnyone = entity.includes(UNKNOWN) || entity.startsWith('-')
   const kept = (/** @type {string} */ mechanism) => [
     ...flagValues(words, '--new-password'),
     ...usersOfCommands([words]).flatMap(([, password, its]) => (its === mechanism ? password : [])),
@@ -121,7 +124,7 @@ export function revokedBy(words) {
   return [
     ([name, password, mechanism = '']) =>
       (isAnyone || name === entity) &&
-      (Boolean(verb) || configs.includes(mechanism)) &&
+      (isAnyMechanism || configs.includes(mechanism)) &&
       !kept(mechanism).includes(password),
   ]
 }

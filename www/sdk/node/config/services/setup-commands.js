@@ -32,7 +32,7 @@ export function changeOf(words) {
   const names = words.map((word) => word.slice(word.lastIndexOf('/') + 1).replace(/\.sh$/, ''))
   if (
     names.includes('curl') &&
-    words.some((word) => /^(-X|--request=)?(PUT|POST|DELETE)$|^(-[dFT]$|--data|--json)/.test(word))
+    words.some((word) => /^(-\w*X|--request=)?(PUT|POST|DELETE)$|^(-[dFT]$|--data|--json)/.test(word))
   ) {
     const [path] = MANAGEMENT_PATH.exec(words.join(' ')) ?? []
     return path && `curl ${path}`
@@ -41,6 +41,7 @@ export function changeOf(words) {
     return 'kafka-topics --create'
   if (names[0]?.includes(UNKNOWN) && names.some((name) => /^[a-z]+_(user|password|permissions)$/.test(name)))
     names.unshift('rabbitmqctl')
+  if (names[0]?.includes(UNKNOWN) && names.includes('--alter')) names.unshift('kafka-configs')
   // Redpanda's image has rpk as its entrypoint.
   if (/^(topic|acl|security|cluster)\b/.test(words[0])) names.unshift('rpk')
   const at = names.findIndex((name) => TOOLS.some(([tool]) => tool.test(name)))
