@@ -67,6 +67,7 @@ fn error_of(request: &ApiVersionsRequest, version: i16, config: &BrokerConfig) -
         |cluster: &StrBytes| cluster.as_str() == config.cluster_id && request.node_id == config.node_id.0;
     match &request.cluster_id {
         _ if !names_software(request, version) => Some(ErrorCode::InvalidRequest),
+        cluster if cluster.is_some() != (request.node_id != -1) => Some(ErrorCode::InvalidRequest),
         Some(cluster) if !is_meant(cluster) => Some(ErrorCode::RebootstrapRequired),
         _ => None,
     }

@@ -1,7 +1,6 @@
 //! The error codes of single requests are those of Apache Kafka 4.4.0.
 //!
-//! `KAFKA=127.0.0.1:9092 cargo test --test native error_codes -- --ignored` sends the same requests to a real Kafka broker
-//! (one node, id 1, empty) and compares its responses with the table.
+//! `make compare` sends the same requests to a real Kafka broker, and compares its responses with the table.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -383,9 +382,11 @@ fn cases() -> Vec<Case> {
         case(
             "a client that meant another cluster",
             5,
-            software("my-client", "1.0").with_cluster_id(Some(text("other"))),
+            software("my-client", "1.0").with_cluster_id(Some(text("other"))).with_node_id(1),
             &[129],
         ),
+        case("a cluster without a node", 5, software("a", "1").with_cluster_id(Some(text("other"))), &[42]),
+        case("a node without a cluster", 5, software("a", "1").with_node_id(1), &[42]),
         case("partitions from a cursor before the first", 0, listed(&["t"], Some(("t", -1))), &[42]),
         case("partitions of an unknown topic", 0, listed(&["nosuch"], None), &[3]),
         case("partitions of an invalid name", 0, listed(&["bad name"], None), &[17]),
@@ -624,6 +625,8 @@ fn kafka_gives_the_error_codes_of_the_table() {
         stream.read_exact(&mut length).unwrap();
         let mut frame = vec![0; u32::from_be_bytes(length) as usize];
         stream.read_exact(&mut frame).unwrap();
+        // As above, because a broker finishes some work after its response.
+        std::thread::sleep(Duration::from_millis(500));
         decode_response(key, version, frame.into()).unwrap().1
     });
     assert!(differences.is_empty(), "{}", differences.join("\n"));

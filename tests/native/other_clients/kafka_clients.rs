@@ -1,9 +1,7 @@
 //! Kafka's own Java client does the same with these brokers as with Apache Kafka 4.4.0.
 //!
-//! `tests/clients/kafka/java/*.java` are the programs, and the `*.txt` beside them is what each prints with Kafka's brokers. `KAFKA=host:port cargo
-//! test --test native kafka_clients -- --ignored` runs them with real Kafka brokers and writes the files anew. It needs three brokers, empty,
-//! with the configs below and `transaction.abort.timed.out.transaction.cleanup.interval.ms=200`: ours abort a transaction as soon as
-//! its time is over.
+//! `tests/clients/kafka/java/*.java` are the programs, and the `*.txt` beside them is what each prints with Kafka's brokers.
+//! `make compare` runs them with real Kafka brokers and writes the files anew.
 
 use std::process::Command;
 
