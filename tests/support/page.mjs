@@ -91,7 +91,6 @@ export async function goTo(page, view) {
 
 /**
  * Runs in the page, and looks for a text for half a second. Each look from the test would take 9 ms of CPU time.
- * @param {{ selector: string, words: RegExp }} wanted
  */
 async function watchText({ selector, words }) {
   for (const end = performance.now() + 500; performance.now() < end;) {
