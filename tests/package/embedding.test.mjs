@@ -66,6 +66,30 @@ test('slim.js loads migrate and salvage only when one is called', { timeout: 120
   assert.deepEqual(loaded(), [true, true])
 })
 
+test('sends go on if the back/forward cache has dropped their wake-up', { timeout: 60_000 }, async (t) => {
+  const page = await (await openChromium(t)).open((await site(t, nothing)) + PAGE)
+  await use(page, '/sdk/index.js', { brokers: 1 })
+  const found = await page.evaluate(async () => {
+    const producer = globalThis.cluster.kafka().producer()
+    const send = () => producer.send({ topic: 'orders', messages: [{ value: 'more' }] })
+    await send()
+    // WebKit does this only now and then.
+    const { postMessage } = MessagePort.prototype
+    const dropped = new Promise((resolve) => {
+      MessagePort.prototype.postMessage = function (...given) {
+        if (given[0] === null) resolve(undefined)
+        else Reflect.apply(postMessage, this, given)
+      }
+    })
+    const sends = [send(), send()]
+    await dropped
+    MessagePort.prototype.postMessage = postMessage
+    dispatchEvent(new PageTransitionEvent('pageshow'))
+    return (await Promise.all(sends)).map(([{ baseOffset }]) => baseOffset)
+  })
+  assert.deepEqual(found, ['2', '3'])
+})
+
 test('tabs whose pages have the package from different places share a cluster', { timeout: 120_000 }, async (t) => {
   const url = await site(t, () => ({ 'access-control-allow-origin': '*' }))
   const cdn = await site(t, () => ({ 'access-control-allow-origin': '*' }))

@@ -73,6 +73,8 @@ export function nextTask(work) {
     channel.port1.onmessage = () => {
       for (const one of due.splice(0)) one()
     }
+    // WebKit can drop a message that is under way when the page enters the back/forward cache.
+    globalThis.addEventListener?.('pageshow', () => channel?.port2.postMessage(null))
   }
   if (due.push(work) === 1) channel.port2.postMessage(null)
 }
