@@ -209,6 +209,7 @@ test('a user behind the assumed success of anything but the broker gets a warnin
   ])
     assert.match(warningsOf(script), /^applied these commands of init, although [^:]*: rabbitmqctl add_user$/, script)
   for (const script of [
+    'h() { trap h HUP; }; trap h HUP',
     'is-dev; set -e; d=$(dirname $0); echo $(hostname); entrypoint rabbitmq-server &',
     'set -e; until rabbitmqctl status | grep -q up; do n=$((n+1)); [ $n -gt 9 ] && exit 1; sleep 1; done',
     'until [ "$(curl -u a:b -w %{http_code} mq:15672/api/vhosts)" = 200 ]; do echo $(date); sleep 1; done',
@@ -227,6 +228,7 @@ test('a SCRAM password that a script may take away is not accepted', (t) => {
   for (const [script, password] of [
     [`${set('a')} && exit 0; ${set('b')}`],
     [`${set('a')}; ${remove}`],
+    [`U=other; trap 'kafka-configs --alter --user $$U --delete-config SCRAM-SHA-256' EXIT; ${set('a')}`, 'a'],
     [`trap end EXIT; end() { ${remove}; }; ${set('a')}`],
     [`${set('a')}; ${remove.replace('kafka-configs', '$(which kafka-configs)')}`],
     [`${set('a')}; ${set('b').replace(' u ', ' $(whoami) ')}`],

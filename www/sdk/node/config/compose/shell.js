@@ -111,8 +111,9 @@ function readScripts(starts, files, assumes, missing) {
   let mode = { isUnsure: false, isUnlikely: false, isAsked: false, call: '' }
   let [budget, depth] = [BUDGET, 0]
   const isSure = () => !mode.isUnsure && !mode.isUnlikely && maybe.size === 0
-  /** The words that may name a script, the texts of the scripts that were read, and those of traps. @type {Set<string>[]} */
-  const [named, followed, traps] = [new Set(), new Set(), new Set()]
+  /** The words that may name a script, and the texts of the scripts that were read. @type {Set<string>[]} */
+  const [named, followed] = [new Set(), new Set()]
+  /** Each with the variables of its shell. @type {[string, typeof variables][]} */ const traps = []
 
   /** @param {string} name @param {string[]} values */
   function assign(name, values) {
@@ -473,7 +474,7 @@ function readScripts(starts, files, assumes, missing) {
     else if (name === 'cd') assign('PWD', [pathOf(rest[0] ?? UNKNOWN)])
     else if (name === 'set' && rest[0] === '--') assign('@', rest.slice(1))
     else if (name === 'set' && errexit) assign('-e', [errexit[1]])
-    else if (name === 'trap') traps.add(rest.find((word) => word !== '--') ?? '')
+    else if (name === 'trap') traps.push([rest.find((word) => word !== '--') ?? '', variables])
     else if (name === 'unset') for (const one of names) assign(one, [])
     else if (name === 'getopts') for (const one of [...names, 'OPTARG']) assign(one, [UNKNOWN])
     else if (name === 'printf' && rest[0] === '-v') assign(rest[1], [UNKNOWN])
@@ -590,18 +591,32 @@ function readScripts(starts, files, assumes, missing) {
     }
   }
 
+  function readTraps() {
+    const [outer, count, seen] = [variables, traps.length, new Set()]
+    for (const [at, [text, own]] of traps.entries()) {
+      // A handler may set its own trap again.
+      if (at >= count && seen.has(text)) continue
+      seen.add(text)
+      variables = own
+      if ((budget -= text.length) > 0) aside(() => walk(parse(text)))
+    }
+    traps.length = 0
+    variables = outer
+  }
+
   for (const { words, env, folder } of starts) {
     if ((budget -= COMMAND_COST + env.size) <= 0) break
     variables = new Map([...env].map(([name, value]) => [name, [value]]))
     variables.set('PWD', folder ? [folder] : undefined)
     if (words.length > 0) apart(() => visit(words, UNKNOWN))
   }
-  for (const text of traps) if ((budget -= text.length) > 0) aside(() => walk(parse(text)))
+  readTraps()
   // Any program may run a script that it is given, as `tini` does.
   for (const word of named) {
     if ((budget -= files.targets.length * WORD_COST) <= 0) break
     for (const text of files.find(word).map((path) => contentsOf(path, '')))
       if (!followed.has(text)) aside(() => spawn(parse(text), [UNKNOWN], ''))
+    readTraps()
   }
   return { ...found, guessed, lastAt, isCut: budget <= 0 }
 }

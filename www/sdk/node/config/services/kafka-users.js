@@ -33,10 +33,11 @@ export function mechanismsOf({ config }) {
 export function usersOfListener(broker, listener, { added, isKept }) {
   const { usable } = mechanismsOf(broker)
   const [name, password, mechanism = SCRAM[0]] = broker.env.get('RP_BOOTSTRAP_USER')?.split(':') ?? []
-  const stored = [...complete([[name, password, mechanism]]).filter((user) => isKept(user)), ...added]
+  const bootstrap = complete([[name, password, mechanism]]).map((user) => (isKept(user) ? user : user.with(1, '')))
+  const stored = [...bootstrap, ...added]
   const configured = usersOfBroker(broker, listener)
   const path = jaasPathIn(broker.env)
-  if (configured.length + stored.length === 0 && path && broker.read(path) === undefined)
+  if (configured.length + complete(stored).length === 0 && path && broker.read(path) === undefined)
     throw new Error(`its JAAS file ${path} is missing`)
   const hasStored = new Set(stored.map(([name]) => name))
   // Kafka's API can't revoke a PLAIN password, so a SCRAM user must not get one.
@@ -112,7 +113,7 @@ export function revokedBy(words) {
   const [, verb] = /^rpk user (delete|update)$/.exec(changeOf(words) ?? '') ?? []
   const configs = flagValues(words, '--add-config', '--delete-config').join()
   const hasUnknownKeys =
-    flagValues(words, '--add-config-file').length > 0 || configs.replace(/=[^,]*/g, '').includes(UNKNOWN)
+    flagValues(words, '--add-config-file').length > 0 || configs.replace(/=(\[[^\]]*|[^,]*)/g, '').includes(UNKNOWN)
   const isAnyMechanism = Boolean(verb) || (hasUnknownKeys && words.some((word) => /^--user\b|(^|=)users$/.test(word)))
   if (!changeOf(words) || !(isAnyMechanism || configs.includes('SCRAM'))) return []
   const [entity = UNKNOWN] = verb ? flagValues(words, verb) : flagValues(words, '--entity-name', '--user')
