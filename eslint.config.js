@@ -41,6 +41,7 @@ const SDK_LAYERS = [
   'tabs',
   'amqp',
   'jobs',
+  'registry',
   'migrate',
   'kafkajs',
   'embed',

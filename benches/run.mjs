@@ -38,6 +38,7 @@ const BENCHMARKS = {
     seconds: 420,
     prepares: true,
   },
+  registry: { what: 'the schema registry and `tabmq consume` (needs Java and Maven)', seconds: 45, prepares: true },
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
   activemq: { what: 'STOMP and JMS with tabmq and with ActiveMQ (needs Java and Maven)', seconds: 150, prepares: true },
   jobs: { what: 'tabmq/jobs beside BullMQ (needs Redis or micromamba)', seconds: 35, prepares: true },

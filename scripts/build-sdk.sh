@@ -6,14 +6,14 @@ set -euo pipefail
 cd "$ROOT"
 
 out=${2:-dist}/sdk
-# The bundles contain the glue (tabmq.js, queues.js). The separate files are for tests of unbundled sources and the type checker.
+# The bundles contain the glue (tabmq.js, queues.js, schemas.js). The separate files are for tests of unbundled sources and the type checker.
 scripts/build-wasm.sh sdk "${1:-quick}" "$out"
 scripts/build-wasm.sh queues "${1:-quick}" "$out"
+scripts/build-wasm.sh registry "${1:-quick}" "$out"
 node scripts/bundle-sdk.mjs "$out"
 cp www/sdk/{package.json,*.d.ts} LICENSE NOTICE "$out/"
 node scripts/bundle-types.mjs >"$out/index.d.ts"
 # TypeScript wants types of their own for `require`.
 sed 's/events\.js/events.cjs/' "$out/index.d.ts" >"$out/index.d.cts"
-sed 's/index\.js/index.cjs/' www/sdk/amqp.d.ts >"$out/amqp.d.cts"
-sed -E 's/(index|amqp)\.js/\1.cjs/' www/sdk/jobs.d.ts >"$out/jobs.d.cts"
+for name in amqp jobs registry; do sed -E 's/(index|amqp)\.js/\1.cjs/' "www/sdk/$name.d.ts" >"$out/$name.d.cts"; done
 cp www/sdk/events.d.ts "$out/events.d.cts"

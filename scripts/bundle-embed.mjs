@@ -105,6 +105,7 @@ async function writePage() {
     }),
     await provided('sdk/index.js', '$host.sdk'),
     await provided('sdk/amqp.js', 'await $host.loadAmqp()'),
+    await provided('sdk/registry.js', 'await $host.loadRegistry()'),
     await provided(EDITOR, 'await $host.loadEditor()'),
     editing(/\/www\/js\/host\.js$/, () => 'export const host = $host'),
     editing(/\/www\/js\/.*\.js$/, (text, path) =>
@@ -179,13 +180,20 @@ async function writeEntry(path, source, folder, specifiers) {
 }
 
 async function writeEntries() {
+  const entries = ['index', 'amqp', 'registry']
+  const within = (/** @type {string} */ folder) =>
+    Object.fromEntries(entries.map((name) => [name, `${folder}/${name}.js`]))
   for (const name of ['devtools', 'elements']) {
-    await writeEntry(`${name}.js`, `${name}.js`, './ui/js', { index: './index.js', amqp: './amqp.js' })
-    await writeEntry(`${name}.bundler.js`, `${name}.js`, './ui/js', { index: 'tabmq', amqp: 'tabmq/amqp' })
+    await writeEntry(`${name}.js`, `${name}.js`, './ui/js', within('.'))
+    await writeEntry(`${name}.bundler.js`, `${name}.js`, './ui/js', {
+      index: 'tabmq',
+      amqp: 'tabmq/amqp',
+      registry: 'tabmq/registry',
+    })
   }
   // `npx tabmq --ui` serves the package at sdk/. These files do the same on a static server.
-  for (const name of ['index', 'amqp']) await write(`ui/sdk/${name}.js`, `export * from '../../${name}.js'\n`)
-  await writeEntry('ui/js/main.js', 'embed/standalone.js', '.', { index: '../sdk/index.js', amqp: '../sdk/amqp.js' })
+  for (const name of entries) await write(`ui/sdk/${name}.js`, `export * from '../../${name}.js'\n`)
+  await writeEntry('ui/js/main.js', 'embed/standalone.js', '.', within('../sdk'))
   const html = await readFile(join(www, 'index.html'), 'utf8')
   await write('ui/index.html', html.replace(/^.*<link rel="(help|stylesheet|preload)".*\n/gm, ''))
 }

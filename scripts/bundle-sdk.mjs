@@ -1,4 +1,4 @@
-// Bundles the package's JavaScript from www/sdk/: `node scripts/bundle-sdk.mjs FOLDER`. The folder must have both wasm
+// Bundles the package's JavaScript from www/sdk/: `node scripts/bundle-sdk.mjs FOLDER`. The folder must have the wasm
 // files and their glue (build-sdk.sh).
 //
 //   index.js    everything but the wasm; contains the scripts of the workers as strings
@@ -13,6 +13,7 @@
 //   keystores.cjs   the npm packages jks-js and node-forge; loaded for a Java keystore
 //   amqp.js, amqp.inline.js, amqp.lazy.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
 //   jobs.js and so on   `tabmq/jobs`; each imports the amqp file with the same ending
+//   registry.js and so on   `tabmq/registry`, in the same variants; registry-thread.js serves its port
 //   amqp-shims.js and amqp-plugin.js   let amqplib run in a page; kafkajs-shims.js and kafkajs-plugin.js do that for kafkajs
 //   model.js and archive.js   other parts that only the page (www/js) uses
 //
@@ -41,7 +42,7 @@ const replacing = (texts) => ({
         ? { path: join(out, basename(path)), sideEffects: false }
         : undefined,
     )
-    onLoad({ filter: /(file-urls|file-names|embedded|amqp-import)\.js$/ }, ({ path }) => {
+    onLoad({ filter: /(file-urls|file-names|embedded|-import|glue)\.js$/ }, ({ path }) => {
       const name = path.slice(dirname(path).length + 1)
       return name in texts ? { contents: texts[name] } : undefined
     })
@@ -84,8 +85,10 @@ const forNode = (/** @type {string} */ format) => ({
     onLoad({ filter: /\/(tabmq|queues)\.js$/ }, async ({ path }) =>
       dirname(path) === out ? { contents: glue(`'node:timers'`) + (await readFile(path, 'utf8')) } : undefined,
     )
-    const amqp = format === 'cjs' ? './amqp.node.cjs' : './amqp.node.js'
-    onResolve({ filter: /^tabmq\/amqp$/ }, () => ({ path: amqp, external: true }))
+    onResolve({ filter: /^tabmq\/(amqp|registry)$/ }, ({ path }) => ({
+      path: `./${basename(path)}.node.${format === 'cjs' ? 'cjs' : 'js'}`,
+      external: true,
+    }))
   },
 })
 
@@ -151,10 +154,11 @@ async function bundle(name, { format, texts = {}, source = name, node = false, c
   const load = format === 'cjs' ? 'require' : 'import'
   const replaced = replacing({
     'amqp-import.js': `export const importAmqp = async () => ${load}('tabmq/amqp')`,
+    ...(node && { 'registry-import.js': `export const importRegistry = async () => ${load}('tabmq/registry')` }),
     ...texts,
   })
   const common = source === 'jobs.js' ? [replaced, besideAmqp(name)] : [replaced]
-  const loadsWasm = !node && ['index.js', 'amqp.js'].includes(source)
+  const loadsWasm = !node && ['index.js', 'amqp.js', 'registry.js'].includes(source)
   const contents = `export * from './${source}'\nexport { embeddedWasm as _wasm } from './platform/wasm-text.js'`
   const { outputFiles } = await build({
     ...(loadsWasm ? { stdin: { contents, resolveDir: sources } } : { entryPoints: [join(sources, source)] }),
@@ -270,6 +274,30 @@ async function bundleAmqp() {
   await bundle('amqp.node.cjs', { format: 'cjs', ...inNode })
 }
 
+/** The text of registry/glue.js. An instance is dropped whole, and a finalizer would call one that has trapped. */
+async function registryGlue() {
+  const text = await readFile(join(out, 'schemas.js'), 'utf8')
+  const names = [...text.matchAll(/^export (?:class|function) (\w+)/gm)].map(([, name]) => name)
+  const body = text.replace(/^export (\{.*)?/gm, '')
+  return `export function newGlue() {\nconst FinalizationRegistry = undefined\n${body}\nreturn { initSync, ${names} }\n}`
+}
+
+async function bundleRegistry() {
+  const [source, wasm] = ['registry.js', 'schemas_bg.wasm']
+  const texts = {
+    'glue.js': await registryGlue(),
+    'file-urls.js': NO_FILES.replace('undefined', `new URL('./${wasm}', import.meta.url)`),
+    'file-names.js': exporting({ WASM_NAME: wasm, WORKER_NAME: undefined, INLINE_NAME: 'tabmq/registry/inline' }),
+  }
+  const embedded = exporting({ wasmText: await packed(wasm), workerText: undefined, hubText: undefined })
+  const inline = { ...texts, 'embedded.js': embedded, 'file-urls.js': NO_FILES }
+  await bundle(source, { format: 'esm', texts })
+  await bundle('registry.inline.js', { format: 'esm', source, texts: inline })
+  await writeLazyEntry(source, 'registry.')
+  await bundle('registry.node.js', { format: 'esm', source, texts, node: true })
+  await bundle('registry.node.cjs', { format: 'cjs', source, texts, node: true })
+}
+
 const workerText = await bundle('worker.js', { format: 'iife' })
 const hubText = await bundle('hub.js', { format: 'iife' })
 await appendFile(join(out, 'hub.js'), HUB_PADDING)
@@ -289,6 +317,7 @@ const nodeParts = {
 await bundle('node.js', { format: 'esm', ...nodeParts })
 await bundle('node.cjs', { format: 'cjs', ...nodeParts })
 await bundle('cli.js', { format: 'esm', source: 'node/cli/command.js', node: true })
+await bundle('registry-thread.js', { format: 'esm', source: 'node/ports/registry/registry-worker.js', node: true })
 await bundle('ui.js', { format: 'esm', source: 'node/ui.js', node: true })
 await bundle('ws.cjs', { format: 'cjs', source: 'node/ws.js', node: true })
 await bundle('amqplib.cjs', { format: 'cjs', source: 'node/migrate/rabbitmq/amqplib.js', node: true })
@@ -308,3 +337,4 @@ for (const name of ['jobs.js', 'jobs.inline.js', 'jobs.lazy.js', 'jobs.node.js',
 await bundleShims(out)
 await bundle('model.js', { format: 'esm' })
 await bundle('archive.js', { format: 'esm' })
+await bundleRegistry()

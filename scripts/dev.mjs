@@ -63,7 +63,8 @@ function schedule(job) {
 
 const RUST = /\.rs$|Cargo\.toml$/
 watch(root, (_, name) => name === 'Cargo.toml' && schedule(buildAll))
-for (const folder of ['src', 'lab']) watchTree(join(root, folder), (path) => RUST.test(path) && schedule(buildAll))
+for (const folder of ['src', 'lab', 'registry'])
+  watchTree(join(root, folder), (path) => RUST.test(path) && schedule(buildAll))
 watchTree(join(root, 'www'), (path) => {
   if (/\.(js|css|html|json)$/.test(path)) schedule(path.startsWith(join(root, 'www/sdk/')) ? bundleSdk : bundlePage)
 })

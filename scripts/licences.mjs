@@ -107,5 +107,8 @@ function libraries(names) {
   return [...found.values()]
 }
 
-write(join(out, 'sdk/THIRD-PARTY-LICENSES.txt'), [...crates('tabmq-web', 'tabmq-queue-web'), ...libraries(PACKAGE)])
+write(join(out, 'sdk/THIRD-PARTY-LICENSES.txt'), [
+  ...crates('tabmq-web', 'tabmq-queue-web', 'tabmq-registry'),
+  ...libraries(PACKAGE),
+])
 write(join(out, 'THIRD-PARTY-LICENSES.txt'), [...crates('tabmq-lab'), ...libraries(PAGE)])

@@ -15,6 +15,7 @@ export async function measure() {
     'the scripts of Learn and the Lab': weights.lab,
     "the page's other scripts and texts": weights.rest,
     "the queue server's wasm": await file('sdk/queues_bg.wasm'),
+    "the schema registry's wasm": await file('sdk/schemas_bg.wasm'),
     "the Lab's wasm and its glue": (await file('lab/lab_bg.wasm')) + (await file('lab/lab.js')),
   }
   const rows = Object.entries(parts).map(([part, bytes]) => [part, Math.round(bytes / 1000).toLocaleString('en')])

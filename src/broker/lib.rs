@@ -8,6 +8,7 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod acls;
 mod additions;
 mod api_versions;
 mod connections;

@@ -57,6 +57,7 @@ pub struct Connection {
     answer_bytes: usize,
     /// The received bytes that `take_read` has not reported.
     unreported: usize,
+    has_received: bool,
     /// The time of the last call.
     now: Instant,
 }
@@ -73,6 +74,7 @@ impl Connection {
             budget: SelectorBudget::default(),
             answer_bytes: 0,
             unreported: 0,
+            has_received: false,
             now,
         }
     }
@@ -84,6 +86,12 @@ impl Connection {
 
     /// Received bytes, in chunks of any size.
     pub fn receive(&mut self, bytes: &Bytes, context: &mut Context) {
+        // Artemis serves AMQP 1.0 on the port of OpenWire.
+        if !self.has_received && matches!(bytes[..], [b'A', b'M', b'Q', b'P', _, 1, 0, 0, ..]) {
+            let text = "refused a client that speaks AMQP 1.0. Use a client for OpenWire or STOMP, such as activemq-client or stomp.py.";
+            context.queues.warn("unsupported protocols", "AMQP 1.0 for JMS", text);
+        }
+        self.has_received = true;
         self.unreported += bytes.len();
         self.link.receive(context.now, bytes);
         self.read(context);

@@ -439,6 +439,7 @@ apis! {
 #[allow(dead_code)]
 pub mod added {
     use super::{Api, ApiList, ApiMessage, Caller, Record, Refuse, Serve, is_listed};
+    use crate::acl::*;
     use crate::login::*;
     use crate::{ErrorCode, Message, StrBytes};
 
@@ -447,6 +448,9 @@ pub mod added {
         /// Any broker.
         Broker BrokerRequest {
             17 SaslHandshake 0..=1 from client error code;
+            29 DescribeAcls 1..=3 from client error code_and_message;
+            30 CreateAcls 1..=3 from client error each;
+            31 DeleteAcls 1..=3 from client error each;
             36 SaslAuthenticate 0..=2 from client error code_and_message;
         }
         /// The active controller.

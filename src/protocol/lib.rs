@@ -6,6 +6,7 @@
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
 mod aborted;
+pub mod acl;
 pub mod any;
 mod api;
 pub mod batch;

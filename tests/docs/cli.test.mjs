@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { CLUSTER } from '../../www/sdk/node/cli/flags.js'
 import { sectionsOf } from '../../www/sdk/node/cli/help.js'
+import { TOOLS } from '../../www/sdk/node/cli/tools/flags.js'
 import { tabmq } from '../support/node.mjs'
 import { ROOT, read } from './pages.mjs'
 
@@ -25,7 +26,9 @@ function markdownOf([name, command]) {
 }
 
 test('the reference has the current flags and exit codes', () => {
-  const page = read(PAGE).split(MARK)[0] + MARK + COMMANDS.map(markdownOf).join('')
+  // The console tools mostly have Kafka's flags, which only their --help lists.
+  const listed = COMMANDS.filter(([name]) => !(name in TOOLS))
+  const page = read(PAGE).split(MARK)[0] + MARK + listed.map(markdownOf).join('')
   if (process.env.UPDATE_DOCS) writeFileSync(join(ROOT, PAGE), page)
   assert.ok(read(PAGE) === page, `${PAGE} is stale: run ${UPDATE}`)
 })

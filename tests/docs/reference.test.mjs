@@ -49,12 +49,13 @@ test('the generated reference has each export', async () => {
     '.': 'node.js',
     amqp: 'amqp.node.js',
     jobs: 'jobs.node.js',
+    registry: 'registry.node.js',
     'amqp/plugin': 'amqp-plugin.js',
     'kafkajs/plugin': 'kafkajs-plugin.js',
     devtools: 'devtools.js',
   }
   // Only the package's own bundles call these.
-  const internal = ['openQueuePorts', 'openQueuePortsInThread', 'serveAttached']
+  const internal = ['openQueuePorts', 'openQueuePortsInThread', 'serveAttached', '_openCodec']
   for (const [entry, file] of Object.entries(bundles)) {
     const html = generated(`${entry}/index`)
     assert.deepEqual(

@@ -10,9 +10,11 @@ const contents = `
   import { createCluster } from 'tabmq'
   import { openQueues } from 'tabmq/amqp'
   import { openJobs } from 'tabmq/jobs'
+  import { openRegistry } from 'tabmq/registry'
   export async function open() {
     const cluster = await createCluster()
     await openJobs(cluster, 'uploads')
+    await openRegistry(cluster)
     return cluster.role + ' ' + (await openQueues(cluster)).state
   }`
 

@@ -41,6 +41,7 @@ test("the example installs the tarball and passes its tests, npx finds the comma
 
   const required = `require('tabmq').createCluster().then(async (cluster) => {
     await (await require('tabmq/jobs').openJobs(cluster, 'emails')).add('Welcome')
+    await require('tabmq/registry').openRegistry(cluster)
     await cluster.close()
     console.log('closed')
   })`

@@ -37,7 +37,7 @@ test('the broker switch keeps the entry, follows the address, and survives a rel
   await goTo(page, 'exchanges')
   await switchTo(page, 'kafka')
   await becomes(state, ['Inspect', 'Kafka', '#/topics'])
-  await becomes(tabs, ['Traffic', 'Topics', 'Records', 'Groups', 'Cluster'])
+  await becomes(tabs, ['Traffic', 'Topics', 'Records', 'Groups', 'Schemas', 'Cluster'])
   await page.click('.inspect-tabs >> text=Cluster')
   await becomes(() => texts('.inspect-views a'), ['Network', 'Charts', 'Transactions'])
   await page.keyboard.press('Alt+Shift+KeyB')

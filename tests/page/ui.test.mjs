@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readdirSync, utimesSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
+import { folderWith, kafka } from '../package/node/compose/tools.mjs'
 import { kafkajs, tabmq } from '../support/node.mjs'
 import { openChromium, temporaryProfile, until } from '../support/browser.mjs'
 import { goTo, picture, ready, says, violations } from '../support/page.mjs'
@@ -101,6 +102,23 @@ testMore('an open page follows a restart of the command, and not another program
   await start()
   assert.deepEqual(readdirSync(keys), [], 'an expired key is deleted')
   await assert.rejects(fetch(second.url), /fetch failed/)
+})
+
+testMore("the page has the compatibility level of a compose file's registry", async (t) => {
+  const environment = { SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL: 'full' }
+  const services = { k: kafka({}, { ports: ['9092'] }), r: { image: 'confluentinc/cp-schema-registry', environment } }
+  const folder = folderWith(t, { 'compose.yml': { services } })
+  const { printed } = tabmq(t, '--config-file', folder, '--port', '0', '--registry-port', '0', '--ui')
+  await until('the command is ready', () => /^ready$/m.test(printed.out))
+  const urlOf = (name) => new RegExp(`^the ${name} is at (.*)$`, 'm').exec(printed.out)?.[1]
+  await fetch(`${urlOf('schema registry')}/subjects/a/versions`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ schema: '"string"' }),
+  })
+  const browser = await openChromium(t)
+  const page = await browser.open(`${urlOf('page')}#/schemas`)
+  await until('it shows the level', async () => (await page.inputValue('[name=level]')) === 'FULL')
 })
 
 testMore('a page without the token gets nothing from the cluster', async (t) => {

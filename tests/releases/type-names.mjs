@@ -14,7 +14,7 @@ export async function typeNames(root) {
   // Up to 0.4.0, index.d.ts had these declarations.
   const folder = join(root, 'www/sdk/types')
   const parts = existsSync(folder) ? readdirSync(folder).map((name) => `types/${name}`) : []
-  for (const file of ['index.d.ts', ...parts, 'events.d.ts', 'amqp.d.ts', 'jobs.d.ts', 'devtools.d.ts']
+  for (const file of ['index.d.ts', ...parts, 'events.d.ts', 'amqp.d.ts', 'jobs.d.ts', 'registry.d.ts', 'devtools.d.ts']
     .map((name) => join(root, 'www/sdk', name))
     .filter(existsSync)) {
     const { body } = await parsers.typescript.parse(

@@ -19,8 +19,7 @@ export const lacksJava = () =>
   ['javac', 'mvn'].some((tool) => spawnSync('which', [tool]).status !== 0) && 'needs a JDK and Maven'
 
 /** The class path of a profile of pom.xml. The first call downloads its jars. @param {string} profile */
-export async function jarsOf(profile) {
-  const pom = join(FOLDER, 'pom.xml')
+export async function jarsOf(profile, pom = join(FOLDER, 'pom.xml')) {
   const digest = createHash('sha256')
     .update(await readFile(pom))
     .digest('hex')

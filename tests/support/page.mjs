@@ -27,7 +27,7 @@ export async function openPage(browser, site, { view = 'network', query = 'demo=
 
 /** The views of Inspect, by broker. */
 const INSPECT = {
-  kafka: ['traffic', 'topics', 'records', 'groups', 'network', 'charts', 'transactions'],
+  kafka: ['traffic', 'topics', 'records', 'groups', 'schemas', 'network', 'charts', 'transactions'],
   rabbitmq: ['traffic/rabbitmq', 'queues', 'exchanges'],
   activemq: ['traffic/activemq', 'destinations', 'subscriptions'],
 }

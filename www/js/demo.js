@@ -4,7 +4,7 @@ import { explain, t } from './i18n/index.js'
 import { Notifier } from './notifier.js'
 import { DEMO } from './services/legacy.js'
 import { greet } from './state/greeting.js'
-import { isInternalTopic } from './state/internal-topics.js'
+import { isReservedTopic } from './state/internal-topics.js'
 import { visitOf } from './state/visits.js'
 import { servicesIn } from './work/members.js'
 import { ensureTopic, kafkaRegistry, kafkaServices } from './work/services.js'
@@ -54,7 +54,7 @@ export class Demo extends Notifier {
     await registry.open()
     app.store.selectedTopic ??= registry.shown || null
     const isUntouched = registry.isHere && !registry.all.length && !registry.shown && !visitOf(app.source.name)
-    if (mayStart && isUntouched && (await app.admin.listTopics()).every(isInternalTopic)) await this.start()
+    if (mayStart && isUntouched && (await app.admin.listTopics()).every(isReservedTopic)) await this.start()
   }
 
   async start() {

@@ -1,4 +1,4 @@
-// The samples of docs/node/ and docs/brokers/external.md run as they are written, but on free ports.
+// The samples of docs/node/, docs/start/tutorial.md and docs/brokers/external.md run as they are written, but on free ports.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
@@ -16,6 +16,7 @@ const TESTS = 'docs/node/tests.md'
 const COMPOSE = 'docs/node/compose.md'
 const ACCESS = 'docs/node/access.md'
 const EXTERNAL = 'docs/brokers/external.md'
+const TUTORIAL = 'docs/start/tutorial.md'
 
 /** The first block of code that contains `text`. @param {string} page @param {string} text */
 function sample(page, text) {
@@ -137,4 +138,21 @@ test('another cluster gets a copied record and a sent one', async (t) => {
   for await (const { message } of target.kafka().consumer({ topic: 'orders', from: 'earliest' }))
     if (values.push(message.value.text()) === 2) break
   assert.deepEqual(values, ['a pear', 'two apples'])
+})
+
+test("the tutorial's commands send and read text and Avro", async (t) => {
+  const flags = sample(TUTORIAL, '--registry-port').trim().replace('8081', '0').split(' ').slice(2)
+  const { printed } = tabmq(t, ...flags, '--port', '0')
+  await until('the command is ready', () => /^ready$/m.test(printed.out))
+  const [broker, registry] = [/^broker 1 is at (.+)$/m, /registry is at (\S+)/].map((line) => line.exec(printed.out)[1])
+  const { sh } = await project(t)
+  const npx = `npx() { shift; "${process.execPath}" ${LATE_TIER_UP} node_modules/tabmq/cli.js "$@" --bootstrap-server ${broker}; }\n`
+  assert.match(await sh(npx + sample(TUTORIAL, 'greetings')), /^hello$.*^readers +greetings +0 +1 +1 +0 /ms)
+  const withSchema = sample(TUTORIAL, 'order.avsc').replaceAll('http://localhost:8081', registry)
+  assert.equal(await sh(npx + withSchema), '{"drink":"latte"}\n["orders-value"]')
+})
+
+test("the tutorial's program registers a schema", async (t) => {
+  const { node } = await project(t)
+  assert.equal(await node(sample(TUTORIAL, 'openRegistry')), '1\n')
 })

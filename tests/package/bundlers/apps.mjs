@@ -71,8 +71,8 @@ export const BUILDS = {
     headers: STRICT_POLICY,
     files: page('<script type="module" src="main.js"></script>'),
   },
-  Parcel: { command: ['parcel/lib/bin.js', 'build', 'index.html', '--dist-dir=dist', '--no-cache'] },
-  Next: { command: ['next/dist/bin/next', 'build'], files: next },
+  Parcel: { command: ['parcel/lib/bin.js', 'build', 'index.html', '--dist-dir=dist', '--no-cache'], isSlow: true },
+  Next: { command: ['next/dist/bin/next', 'build'], files: next, isSlow: true },
   Rollup: {
     command: ['rollup/dist/bin/rollup', 'app.js', '-p', 'node-resolve', '-f', 'es', '-d', 'dist'],
     embedsWasm: true,

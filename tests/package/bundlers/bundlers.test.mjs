@@ -24,7 +24,14 @@ async function openTwice(context, url) {
   return found
 }
 
-const read = { text: '{"apples":2}', apples: 2, bytes: 12, error: 'KafkaJSProtocolError', queues: 'running 200' }
+const read = {
+  text: '{"apples":2}',
+  apples: 2,
+  bytes: 12,
+  error: 'KafkaJSProtocolError',
+  queues: 'running 200',
+  subjects: '[]',
+}
 const RIGHT = [
   { role: 'owner', ...read },
   { role: 'joined', ...read },
@@ -42,7 +49,13 @@ testByName('an app works with each bundler, built and in development', { timeout
     const lint = await run(process.execPath, tool(['publint/src/cli.js', '--strict', archive]), { cwd: folder })
     assert.equal(lint.code, 0, lint.output)
     // The wasm is imported as a URL, by bundlers that have types for that.
-    const without = ['--profile=esm-only', '--exclude-entrypoints', 'tabmq_bg.wasm', 'queues_bg.wasm']
+    const without = [
+      '--profile=esm-only',
+      '--exclude-entrypoints',
+      'tabmq_bg.wasm',
+      'queues_bg.wasm',
+      'schemas_bg.wasm',
+    ]
     const types = await run(process.execPath, tool(['@arethetypeswrong/cli/dist/index.js', archive, ...without]), {
       cwd: folder,
     })
@@ -54,7 +67,7 @@ testByName('an app works with each bundler, built and in development', { timeout
       const { code, output } = await run(process.execPath, tool(command), { cwd: app })
       assert.equal(code, 0, output)
       const built = await readdir(join(app, 'dist'), { recursive: true })
-      assert.equal(built.filter((file) => file.endsWith('.wasm')).length, embedsWasm ? 0 : 2, built.join(' '))
+      assert.equal(built.filter((file) => file.endsWith('.wasm')).length, embedsWasm ? 0 : 3, built.join(' '))
       if (!name.includes('development'))
         for (const file of built.filter((one) => one.endsWith('.js')))
           assert.ok(

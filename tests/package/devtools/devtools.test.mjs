@@ -53,7 +53,7 @@ test('under a strict CSP, looking at each view changes nothing, and unmounting s
   for (const [broker, views] of Object.entries({
     activemq: ['destinations', 'traffic/activemq'],
     rabbitmq: ['exchanges', 'queues', 'traffic/rabbitmq'],
-    kafka: ['topics', 'groups', 'network', 'transactions', 'charts', 'records'],
+    kafka: ['topics', 'groups', 'schemas', 'network', 'transactions', 'charts', 'records'],
   })) {
     await frame.locator(`[data-switch=${broker}]`).click()
     for (const view of views) {

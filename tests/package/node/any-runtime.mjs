@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { connectKafka, createCluster } from '../../../dist/sdk/node.js'
+import { openRegistry } from '../../../dist/sdk/registry.node.js'
 import { kafkajs } from '../../support/node.mjs'
 
 const { bun, deno, node } = process.versions
@@ -41,6 +42,11 @@ await consumer.subscribe({ topics: [topic], fromBeginning: true })
 const keys = new Set()
 for await (const { message } of consumer) if (keys.add(message.key.text()).size === 5) break
 console.log('  read all of them in a group, after snapshot, reset and restore')
+
+const registry = await openRegistry(cluster)
+const body = JSON.stringify({ schema: '"string"' })
+assert.equal((await (await registry.fetch('/subjects/orders-key/versions', { method: 'POST', body })).json()).id, 1)
+console.log('  registered a schema')
 
 const jobs = await openJobs(cluster, 'uploads')
 await jobs.add(new File(['a picture'], 'cat.jpg'))

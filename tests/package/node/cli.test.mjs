@@ -15,7 +15,7 @@ test('tabmq prints the addresses of its brokers, serves Kafka clients, and ends 
     .split('\n')
     .map((line) => /^broker \d is at (127\.0\.0\.1:\d+)$/.exec(line))
   assert.ok(first && second && third, printed.out)
-  assert.match(printed.out, new RegExp(`^    kcat -b ${first[1]} -C`, 'm'))
+  assert.match(printed.out, new RegExp(`^    npx tabmq consume --bootstrap-server ${first[1]} `, 'm'))
   const kafka = kafkajs([third[1]])
   const [producer, admin] = [kafka.producer(), kafka.admin()]
   await producer.connect()
@@ -60,7 +60,10 @@ test('wrong options get a sentence and exit code 2', async (t) => {
     [['--config', 'num.partition=3'], 'num.partition'],
     [['--load', 'nowhere.zip'], '--load: ENOENT'],
     [['--load', COMMAND], 'not a .zip, or cut short here'],
-    [['start'], "Unknown command 'start': there are accept-loss, attach, migrate, pipe and salvage"],
+    [
+      ['start'],
+      "Unknown command 'start': there are accept-loss, attach, consume, groups, migrate, pipe, produce, queues, salvage and topics",
+    ],
   ])) {
     const { printed, closed } = tabmq(t, ...options)
     const [code] = await closed

@@ -6,8 +6,8 @@ import { t } from '../i18n/index.js'
 
 /** @typedef {import('./field.js').Entered} Entered */
 
-/** @param {{ label: string, name?: string, accept?: string, disabled: boolean, take: (file: File) => unknown }} zone */
-export function dropZone({ label, name, accept, disabled, take }) {
+/** @param {{ label: string, name?: string, accept?: string, disabled: boolean, multiple?: boolean, take: (file: File, all: File[]) => unknown }} zone */
+export function dropZone({ label, name, accept, disabled, multiple = false, take }) {
   const over = (/** @type {DragEvent} */ event, /** @type {boolean} */ on) => {
     event.preventDefault()
     const zone = /** @type {HTMLElement} */ (event.currentTarget)
@@ -15,14 +15,14 @@ export function dropZone({ label, name, accept, disabled, take }) {
   }
   const dropped = (/** @type {DragEvent} */ event) => {
     over(event, false)
-    const [file] = event.dataTransfer?.files ?? []
-    if (file && !disabled) take(file)
+    const files = [...(event.dataTransfer?.files ?? [])]
+    if (files.length && !disabled) take(files[0], files)
   }
   const chosen = (/** @type {Entered} */ { target }) => {
-    const [file] = target.files ?? []
+    const files = [...(target.files ?? [])]
     // Without this, the same file could not be chosen again.
     target.value = ''
-    if (file) take(file)
+    if (files.length) take(files[0], files)
   }
   return html`<label
     class="drop ${disabled ? 'disabled' : ''}"
@@ -36,6 +36,7 @@ export function dropZone({ label, name, accept, disabled, take }) {
       class="hidden"
       name=${name ?? nothing}
       accept=${accept ?? nothing}
+      ?multiple=${multiple}
       ?disabled=${disabled}
       @change=${chosen}
   /></label>`

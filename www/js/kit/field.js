@@ -155,7 +155,7 @@ export class Form {
  * @param {Form} form @param {string} name
  * @param {{ label: string, hint?: string, type?: 'text'|'number'|'checkbox'|'textarea'|'select', width?: number,
  *   options?: (string | { value: string, label: string })[], list?: string[], placeholder?: string, disabled?: boolean,
- *   mono?: boolean }} look width in characters; options of a select; list: suggestions for the input
+ *   mono?: boolean, rows?: number }} look width in characters; options of a select; list: suggestions for the input
  */
 export function field(form, name, look) {
   const { label, hint, type = 'text', width, options = [], list, placeholder, disabled = false, mono = false } = look
@@ -182,7 +182,7 @@ export function field(form, name, look) {
         return html`<textarea
           id=${id}
           name=${name}
-          rows="4"
+          rows=${look.rows ?? 4}
           dir="auto"
           class=${mono ? 'mono' : ''}
           .value=${live(value)}

@@ -1,6 +1,6 @@
 // Checks a service (types.d.ts) that comes from a form, a link or localStorage, and fills in its defaults. It needs no cluster.
 import { t } from '../i18n/index.js'
-import { isInternalTopic } from '../state/internal-topics.js'
+import { isReservedTopic } from '../state/internal-topics.js'
 import {
   LIMITS,
   SENDING,
@@ -75,7 +75,7 @@ const serviceWith = (place, options, max = { nameBytes: LIMITS.clientNameBytes, 
     outputs: list(
       where(
         place,
-        (one) => !isInternalTopic(one.name),
+        (one) => !isReservedTopic(one.name),
         () => t('produce.reservedTopic'),
       ),
       LIMITS.outputs,

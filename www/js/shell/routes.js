@@ -61,6 +61,7 @@ export const ROUTES = new Map(
     topics: { entry: 'inspect', tag: 'tabmq-topics', load: () => import('../views/topics/topics.js') },
     records: { entry: 'inspect', tag: 'tabmq-records', load: () => import('../views/records/records.js') },
     groups: { entry: 'inspect', tag: 'tabmq-groups', load: () => import('../views/groups/groups.js') },
+    schemas: { entry: 'inspect', tag: 'tabmq-schemas', load: () => import('../views/schemas/schemas.js') },
     transactions: {
       entry: 'inspect',
       tag: 'tabmq-transactions',
@@ -115,6 +116,7 @@ export const TABS = {
     { label: 'nav.topics', views: ['topics'] },
     { label: 'nav.records', views: ['records'] },
     { label: 'nav.groups', views: ['groups'] },
+    { label: 'nav.schemas', views: ['schemas'] },
     { label: 'nav.cluster', views: ['network', 'charts', 'transactions'] },
   ],
   rabbitmq: [

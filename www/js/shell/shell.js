@@ -58,13 +58,15 @@ export class Shell extends View {
     }
     addEventListener('hashchange', changed)
     this.own(() => removeEventListener('hashchange', changed))
-    // A file that no drop zone has taken may be a definitions.json.
-    this.addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault())
-    this.addEventListener('drop', async (event) => {
-      const file = event.dataTransfer?.files[0]
-      if (!file || event.defaultPrevented) return
+    // A file that no drop zone has taken may be a schema or a definitions.json. Dialogs are outside the shell.
+    addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault())
+    addEventListener('drop', async (event) => {
+      const files = [...(event.dataTransfer?.files ?? [])]
+      if (!files.length || event.defaultPrevented) return
       event.preventDefault()
-      ;(await import('../queues/definitions.js')).openDefinitions(file)
+      if (files.some(({ name }) => /\.(avsc|proto)$/i.test(name)))
+        (await import('../views/schemas/file-button.js')).dropFiles(files)
+      else (await import('../queues/definitions.js')).openDefinitions(files[0])
     })
     this.addEventListener('tabmq-title', () => this.#title())
     if (isEmbedded()) embed(this)

@@ -12,6 +12,7 @@ import {
   placeAt,
   text,
   unproxied,
+  url,
   whole,
 } from '../base/index.js'
 import { credentialsOf } from '../sasl/index.js'
@@ -22,8 +23,6 @@ const CACHE_BYTES = 16 << 20
 
 /** @template T @typedef {import('../base/options.js').Rule<T>} Rule */
 
-/** @type {Rule<string | URL | undefined>} */
-const url = { check: (v) => v === undefined || typeof v === 'string' || v instanceof URL, want: 'a URL' }
 /** @type {Rule<string | object | undefined>} */
 const definitions = {
   check: (v) => v === undefined || typeof v === 'string' || (typeof v === 'object' && isPlain(v)),

@@ -1,18 +1,6 @@
 // The wasm and the workers of the queue server. A tab loads them when it opens the queues, because it may have no network
 // when it becomes the host.
-import { WorkerPool, compile } from '../platform/index.js'
-
-/** By URL; '' for the one in the package. @type {Map<string, Promise<WebAssembly.Module>>} */
-const modules = new Map()
-
-/** Compiles the wasm once, unless that fails. @param {string | URL | undefined} url */
-function moduleAt(url) {
-  const key = String(url ?? '')
-  const module = modules.get(key) ?? compile(url)
-  modules.set(key, module)
-  module.catch(() => modules.delete(key))
-  return module
-}
+import { WorkerPool, moduleAt } from '../platform/index.js'
 
 export class ServerFiles {
   /** False until `openQueues` has succeeded. Until then, its caller gets the error of a missing file. */

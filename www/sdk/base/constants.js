@@ -14,10 +14,14 @@ export const ConfigResourceTypes = Object.freeze({ UNKNOWN: 0, TOPIC: 2, BROKER:
 
 /** The topic in which the queue server keeps its journal. Brokers take it for an ordinary one. */
 export const JOURNAL_TOPIC = '__queues'
+/** The topic of the schema registry. */
+export const SCHEMAS_TOPIC = '_schemas'
 /** The property of a cluster through which tabmq/amqp uses it: see tabs/queue-link.js. */
 export const QUEUE_LINK = Symbol.for('tabmq.queueLink')
 /** The property of queues, and of a lent client, through which tabmq/jobs uses them. */
 export const JOBS_LINK = Symbol.for('tabmq.jobsLink')
+/** The property of a `Kafka` through which tabmq/registry uses it. */
+export const REGISTRY_LINK = Symbol.for('tabmq.registryLink')
 /** The key of the function through which the devtools and the elements reach a cluster. */
 export const DEVTOOLS_LINK = Symbol.for('tabmq.devtoolsLink')
 /** The option of `createCluster` with which the command names the configs that come from its files. */

@@ -149,6 +149,9 @@ export function topicOf(value, option = 'topic') {
   )
 }
 
+/** @type {Rule<string | URL | undefined>} */
+export const url = { check: (v) => v === undefined || typeof v === 'string' || v instanceof URL, want: 'a URL' }
+
 /** The protocol stores a group id with its length in bytes of UTF-8 as a signed 16-bit number. */
 const GROUP_ID_BYTES_MAX = 32767
 

@@ -1,5 +1,12 @@
 // Empties a running cluster within milliseconds, for tests that share one. The clients stay open for the next time.
-import { ConfigResourceTypes, ConfigSource, JOURNAL_TOPIC, KafkaJSTimeout, coded } from '../base/index.js'
+import {
+  ConfigResourceTypes,
+  ConfigSource,
+  JOURNAL_TOPIC,
+  KafkaJSTimeout,
+  SCHEMAS_TOPIC,
+  coded,
+} from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Admin, Kafka, askUntil } from '../kafka/index.js'
 import { HOST_PREFIX, PORT } from './connections.js'
@@ -8,6 +15,8 @@ import { removeQuotas } from './quotas.js'
 /** The time in which the members of a group must be gone, in ms. */
 const WAIT_MS = 10000
 const PAUSE_MS = 1
+/** The longest wait for an event, which a failover can lose, in ms. */
+const EVENT_MS = 1000
 /** The most calls at the same time. Each answer costs the admin client a look at all calls that wait. */
 const CALLS_MAX = 50
 /** Kafka's number for subscriptions to clients' metrics, among resources and among the sources of a config. */
@@ -115,11 +124,24 @@ export class Reset {
     const names = new Map(listed.map(({ topicId, name }) => [topicId, name]))
     if (names.size === 0) return
     const topics = [...new Set(names.values())]
-    await this.#admin.deleteTopics({ topics }).catch(unless('UNKNOWN_TOPIC_OR_PARTITION'))
+    await Promise.all([
+      topics.includes(SCHEMAS_TOPIC) && this.#schemasForgotten(),
+      this.#admin.deleteTopics({ topics }).catch(unless('UNKNOWN_TOPIC_OR_PARTITION')),
+    ])
     // A broker that still has a topic would accept records for it, and lose them.
     await this.#untilEach('deleted the topics', async (id) =>
       (await this.#topicsOf(id)).every(({ topicId }) => !names.has(topicId)),
     )
+  }
+
+  /** Registries answer from memory until they get this event, and brokers send events later than responses. */
+  async #schemasForgotten() {
+    const heard = new AbortController()
+    const unwatch = this.#end.watch?.(
+      ({ type, topic }) => type === 'topicDeleted' && topic === SCHEMAS_TOPIC && heard.abort(),
+    )
+    await sleep(EVENT_MS, heard.signal)
+    unwatch?.()
   }
 
   /** @param {number} id */

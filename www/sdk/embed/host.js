@@ -40,6 +40,19 @@ export async function runPage(parts, placement) {
     // The brokers belong to the app's window, and would outlive the frame without the signal.
     sdk: { ...sdk, createCluster: (options) => sdk.createCluster({ ...options, signal }) },
     loadAmqp: parts.amqp,
+    async loadRegistry() {
+      const module = await parts.registry()
+      return {
+        ...module,
+        // An app's cluster outlives the page.
+        async openRegistry(...args) {
+          const registry = await module.openRegistry(...args)
+          if (signal.aborted) await registry.close()
+          signal.addEventListener('abort', () => registry.close())
+          return registry
+        },
+      }
+    },
     loadEditor: async () => (await parts.editor()).run(host),
     loadLesson: async (id) => (await unpack((await parts.lessons()).data).json())[id],
     async loadSandbox() {

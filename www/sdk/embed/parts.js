@@ -7,6 +7,7 @@ const absent = () => Promise.reject(new Error("This view needs 'tabmq/elements'"
 export const CORE_PARTS = {
   sdk: () => import('part:index'),
   amqp: () => import('part:amqp'),
+  registry: () => import('part:registry'),
   page: () => import('part:page'),
   work: () => import('part:work'),
   lab: absent,

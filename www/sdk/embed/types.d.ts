@@ -48,6 +48,7 @@ export interface Host extends Placement {
   /** The exports of the page's text catalogues, by file name. */
   catalogues: Record<string, object>
   loadAmqp(): Promise<typeof import('../amqp.js')>
+  loadRegistry(): Promise<import('../registry/types.js').RegistryModule>
   loadEditor(): Promise<unknown>
   loadLesson(id: string): Promise<string>
   /** Resolves with the URLs of the modules that the user's code imports. */
@@ -70,6 +71,7 @@ export interface WorkerScript {
 export interface Parts {
   sdk(): Promise<Host['sdk']>
   amqp: Host['loadAmqp']
+  registry: Host['loadRegistry']
   page(): Promise<{ run(host: Host): Promise<void>; data: Packed }>
   work(): Promise<WorkerScript>
   lab(): Promise<WorkerScript>

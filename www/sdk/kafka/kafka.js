@@ -1,12 +1,13 @@
 // The clients of one cluster, in kafkajs's shape over the Rust clients.
 import { CopierHost } from '../tabmq.js'
-import { DAY_MS, anything, by, check, func, placeAt, text, whole } from '../base/index.js'
+import { DAY_MS, REGISTRY_LINK, anything, by, check, func, placeAt, restored, text, whole } from '../base/index.js'
 import { endWith } from '../platform/index.js'
 import { createLogger, logLevel, retryOptions, warningsFor } from './common/index.js'
 import { Admin } from './admin/index.js'
 import { Producer } from './producer/index.js'
 import { Consumer } from './consumer/index.js'
 import { ShareConsumer } from './share/index.js'
+import { committedReader } from './committed-reader.js'
 import { logging } from './frame-log.js'
 import { Table } from './table.js'
 
@@ -117,10 +118,12 @@ export class Kafka {
   /**
    * Opens a Rust client that reads and writes whole batches. The caller must close it.
    * @param {Kafka} kafka @param {number} patienceMs @param {string} [transactionalId]
+   * @param {{ host: string, port: number }} [bootstrap] in place of the usual brokers
    */
-  static openCopier(kafka, patienceMs, transactionalId) {
+  static openCopier(kafka, patienceMs, transactionalId, bootstrap) {
     const { client, connect, closed } = kafka.#shared
-    const copier = new CopierHost(client, patienceMs, connect, transactionalId)
+    const own = bootstrap ? { ...client, brokers: [[bootstrap.host, bootstrap.port]] } : client
+    const copier = new CopierHost(own, patienceMs, connect, transactionalId)
     const unlisten = endWith(closed, copier)
     const close = async () => {
       unlisten()
@@ -128,6 +131,17 @@ export class Kafka {
       copier.end('The copier is closed.')
     }
     return { copier, close }
+  }
+
+  /** @returns {import('../registry/types.js').RegistryLink} */
+  get [REGISTRY_LINK]() {
+    const { closed, watch } = this.#shared
+    return {
+      closed,
+      watch,
+      restored,
+      openReader: (topic, ms, bootstrap) => committedReader(Kafka.openCopier(this, ms, undefined, bootstrap), topic),
+    }
   }
 
   get [Symbol.toStringTag]() {

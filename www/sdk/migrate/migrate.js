@@ -1,6 +1,6 @@
 // Drives a migration: opens the source, makes the plans of all steps, and only then runs and verifies each. docs/operate/migrate.md
 // says what it promises.
-import { JOURNAL_TOPIC, KafkaJSNonRetriableError, TabmqOptionError } from '../base/index.js'
+import { JOURNAL_TOPIC, KafkaJSNonRetriableError, SCHEMAS_TOPIC, TabmqOptionError } from '../base/index.js'
 import { asking, closingForMany, planRabbitmq } from '../platform/index.js'
 import { withAdmin } from './admins.js'
 import { joined, noFindings } from './findings.js'
@@ -163,6 +163,10 @@ class Migration {
       const step = await planTopics({ ...context, target }, names, hasJournal)
       this.#steps.set('topics', step)
       topics = step.topics
+      if (names.length > 0 && others.includes(SCHEMAS_TOPIC))
+        this.#log.warn(
+          `The schemas stay behind, and another registry may have other schemas for the ids in the records. To copy them, add --topic ${SCHEMAS_TOPIC}`,
+        )
       groups = await planGroups({ ...context, target, topics })
     } else
       for (const name of [...names, ...others].sort())

@@ -85,6 +85,9 @@ export function separatesKafka(plan, { users }, hasListeners) {
   return Boolean(plan?.queueServices.some(({ login }) => login)) && (!users || hasListeners)
 }
 
+/** If a Kafka listener of the file needs a certificate, the flag is meant for that one. @param {Plan | undefined} plan */
+const isAllTls = (plan) => !plan?.brokers.some(({ protocols }) => protocols.join().includes('SSL'))
+
 /**
  * All queue services are one server, so one of them guards it: the first with a login. The ports of flags get that login
  * too, and the services with another login, or none, stay closed.
@@ -106,8 +109,6 @@ export function queueAccess(plan, flags) {
   const users = plan?.queuesTakeUsers || hasUnmet ? flags.users : undefined
   // Whoever gets in at one of these ports can add a user for the others.
   const isWeakened = hasUnmet && !users && Boolean(flags.insecure)
-  // If a Kafka listener of the file needs a certificate, the flag is meant for that one.
-  const isAllTls = !plan?.brokers.some(({ protocols }) => protocols.join().includes('SSL'))
   return {
     /** The others must not add their users to the server. */
     started: services.filter((service) => users || isWeakened || unmetOf(service).length === 0),
@@ -123,7 +124,7 @@ export function queueAccess(plan, flags) {
       const owner = service ?? (flags.users ? undefined : guard)
       const needs = (ports.unmet ?? []).filter(({ flag }) => !flag || !flags.tls)
       const unmet = [...(owner && !users ? unmetOf(owner) : []), ...needs]
-      const takesTls = flags.tls && (!service || isAllTls || ports.unmet?.length)
+      const takesTls = flags.tls && (!service || isAllTls(plan) || ports.unmet?.length)
       const tls = takesTls ? { ...ports.tls, ...flags.tls } : ports.tls
       const addresses = isWeakened || kind === 'management' ? [] : ports.addresses?.[kind]
       const name = needs.length > 0 || !service ? `the ${kind} port of ${owner?.name}` : service.name
@@ -140,6 +141,35 @@ export function queueAccess(plan, flags) {
       }
     },
   }
+}
+
+/**
+ * The schema registry reaches only its own topic. A port that the file publishes gets what the file asks for, and any
+ * other must not be a way around Kafka's login.
+ * @param {Plan | undefined} plan @param {Flags} flags
+ * @param {Omit<Realm, 'name'> & { isGuarded: boolean }} kafka isGuarded: all of its ports have the file's login
+ */
+export function registryAccess(plan, flags, kafka) {
+  const service = plan?.registry
+  const isPublished = service?.port !== undefined
+  const usesKafkaUsers = service?.usesKafkaUsers || (!isPublished && kafka.isGuarded)
+  const asked = [...(service?.unmet ?? [])]
+  if (usesKafkaUsers && !kafka.check)
+    asked.push({ need: 'login', cause: 'it needs a Kafka login, and tabmq finds no users', flag: '--user' })
+  const lacks = (/** @type {Unmet['need']} */ what) => asked.some(({ need }) => need === what)
+  const users = !isPublished || plan?.queuesTakeUsers || usesKafkaUsers || lacks('login') ? flags.users : undefined
+  const tls = !isPublished || isAllTls(plan) || service?.tls || lacks('tls') ? (flags.tls ?? service?.tls) : undefined
+  /** @type {Omit<Realm, 'name'> | undefined} */ const realm = users ? { users } : usesKafkaUsers ? kafka : undefined
+  const access = accessTo(
+    {
+      name: service?.label ?? 'the schema registry',
+      login: Boolean(realm),
+      addresses: isPublished ? service.addresses : plan?.kafkaHasLogin && !users ? [] : undefined,
+      unmet: asked.filter(({ need }) => !(need === 'tls' ? tls : users)),
+    },
+    flags,
+  )
+  return { ...access, realm: access.login ? realm : undefined, tls }
 }
 
 /**

@@ -10,9 +10,10 @@ import { site } from './ports/page/site.js'
  * Resolves with the page's address. Whoever knows it can use the cluster.
  * @param {import('./ports/page/pages.js').Admit} admit
  * @param {AbortSignal} closed ends it
- * @param {{ host: string, port: number, command?: string }} options command: open pages follow to the next run with the same
+ * @param {{ host: string, port: number, command?: string, compatibility?: string }} options command: open pages follow
+ *   to the next run with the same; compatibility: the schema registry's default level
  */
-export async function serveUi(admit, closed, { host, port, command }) {
+export async function serveUi(admit, closed, { host, port, command, compatibility }) {
   /** @param {number} port @param {Pick<ConstructorParameters<typeof Entrance>[0], 'onPage' | 'answer'>} handlers */
   async function listen(port, handlers) {
     const entrance = new Entrance({ command: 'ui', host, origins: [], onRefused: () => {}, ...handlers })
@@ -26,7 +27,7 @@ export async function serveUi(admit, closed, { host, port, command }) {
   const entrance = await listen(port, {
     onPage(socket) {
       if (command) key ||= noteRun(command, Number(new URL(address).port))
-      servePage(socket, admit, key)
+      servePage(socket, admit, { restartKey: key, compatibility })
     },
     answer: (request, response) => tellAddress(request, response, key, address) || site(request, response),
   })

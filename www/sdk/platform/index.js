@@ -31,6 +31,8 @@ export {
 export { workerText } from './embedded.js'
 export { WASM_NAME } from './file-names.js'
 export { wasmFile } from './file-urls.js'
+export { moduleAt } from './modules.js'
+export { importRegistry } from './registry-import.js'
 export { asking, endWith, sleep, within } from './waiting.js'
 export { needsModule, openModule, useModule, wasmUrlOf } from './wasm.js'
 export { WorkerPool } from './worker-pool.js'

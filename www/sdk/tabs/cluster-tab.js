@@ -141,9 +141,10 @@ export class ClusterTab {
       return feed.watch((event) => listener(withMemberPairs(event)))
     }
     const restartKey = ownership instanceof Visit ? ownership.restartKey : ''
+    const compatibility = ownership instanceof Visit ? ownership.compatibility : undefined
     // A closure, so that it also works through a proxy.
     Object.defineProperty(this, DEVTOOLS_LINK, {
-      value: () => ({ cluster: tab, observe, restartKey }),
+      value: () => ({ cluster: tab, observe, restartKey, compatibility }),
       configurable: true,
     })
   }

@@ -18,6 +18,7 @@ export class Visit {
   /** @type {WebAssembly.Module} */ module
   host = ''
   /** With it, tabmq's page finds the command's next run. */ restartKey = ''
+  /** The default level of the command's schema registry. @type {string | undefined} */ compatibility
   /** Set by the tab's `ClusterTab`. @type {import('../amqp/messages.js').Link | undefined} */ queueLink
 
   /** @param {import('../events/feed.js').Feed} feed */
@@ -56,6 +57,7 @@ export class Visit {
     tunnel.say({})
     this.host = hostOf(hello.tab)
     this.restartKey = hello.restartKey ?? ''
+    this.compatibility = hello.compatibility
     const welcomed = new Promise((resolve) => {
       this.#joined = new Joined({
         port: /** @type {any} */ (port),

@@ -36,6 +36,8 @@ export interface ListenOptions {
   users?: Record<string, string>
   /** A certificate and its key, in PEM. The ports of `listen` then speak TLS, except listeners without SSL. */
   tls?: { cert: string | Uint8Array; key: string | Uint8Array }
+  /** A port for the schema registry, on `host`; 0: a free one. Default: no such port. */
+  registryPort?: number
   /**
    * A port for RabbitMQ's clients, on `host`; 0: a free one. This starts the queue server of 'tabmq/amqp', which has the
    * user guest with the password guest. Default: no such port, or a free one with `definitions`.
@@ -51,18 +53,20 @@ export interface ListenOptions {
   stompDialect?: 'activemq' | 'rabbitmq'
   /** For ActiveMQ's JMS client. */
   openwirePort?: number
-  /** The sites whose pages may use `stompWsPort`, such as 'https://example.com'. Pages from this machine always may. */
+  /** The sites whose pages may use `stompWsPort` and `registryPort`, such as 'https://example.com'. Pages from this machine always may. */
   origins?: string[]
   /** RabbitMQ's definitions, as an object or as the text of definitions.json: see `openQueues`. */
   definitions?: object | string
 }
 
-/** The addresses of the brokers on the first listener, and the URLs of the queue server's ports that were asked for. */
+/** The addresses of the brokers on the first listener, and the URLs of the other ports that were asked for. */
 export type Addresses = string[] & {
   /** The addresses of the brokers on each listener, by its name. Only `listen` sets it. */
   listeners?: Record<string, string[]>
   /** The protocol of each listener, by its name. Only `listen` sets it. */
   protocols?: Record<string, SecurityProtocol>
+  /** Such as 'http://127.0.0.1:8081'. */
+  registryUrl?: string
   /** Such as 'amqp://127.0.0.1:5672'. */
   amqpUrl?: string
   /** Such as 'http://127.0.0.1:15672'. */

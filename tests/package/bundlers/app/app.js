@@ -2,6 +2,7 @@
 import { createCluster } from 'tabmq'
 import { openQueues } from 'tabmq/amqp'
 import { openJobs } from 'tabmq/jobs'
+import { openRegistry } from 'tabmq/registry'
 
 async function main() {
   const cluster = await createCluster({ name: 'shop' })
@@ -21,6 +22,7 @@ async function main() {
   const queues = await openQueues(cluster)
   return {
     queues: `${queues.state} ${(await queues.api('GET', '/api/overview')).status}`,
+    subjects: await (await (await openRegistry(cluster)).fetch('/subjects')).text(),
     role: cluster.role,
     text: `${value}`,
     apples: value.json().apples,

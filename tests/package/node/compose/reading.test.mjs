@@ -160,8 +160,11 @@ test('scripts are found from the working folder, in hooks and in a build', (t) =
 test("only Bitnami's variables, a script's settings and a registry are named", (t) => {
   const command = sh('export KAFKA_NUM_PARTITIONS=4; [ -f /off ] || /etc/kafka/docker/run')
   const k = kafka({ KAFKA_CFG_NUM_PARTITIONS: '2', KAFKA_NUM_PARTITIONS: '9' }, { command })
-  const { config, warnings, skipped } = withServices(t, { k, r: { image: 'confluentinc/cp-schema-registry' } })
-  assert.deepEqual([config, skipped[0].why], [{ 'num.partitions': '9' }, 'tabmq has no schema registry'])
+  const { config, warnings, skipped } = withServices(t, { k, r: { image: 'apicurio/apicurio-registry' } })
+  assert.deepEqual(
+    [config, skipped[0].why],
+    [{ 'num.partitions': '9' }, "for tabmq's own schema registry, use --registry-port"],
+  )
   assert.match(warnings.join('\n'), /^.*Bitnami.*: KAFKA_CFG_NUM_PARTITIONS\n.*commands of k.*: KAFKA_NUM_PARTITIONS$/)
 })
 

@@ -1,7 +1,7 @@
 // The commands with which a compose file sets its brokers up: each is applied or named. No cluster starts.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { kcatHint, securityHint } from '../../../../www/sdk/node/cli/hints.js'
+import { kafkaHint, securityHint } from '../../../../www/sdk/node/cli/hints.js'
 import { kafka, withServices } from './tools.mjs'
 
 const CREATE = 'kafka-topics.sh --bootstrap-server k:9092 --create --topic'
@@ -313,9 +313,9 @@ test('the hints at the end of the start are true for the ports and topics', () =
   const addresses = Object.assign(['b:1'], { listeners: {}, protocols: /** @type {const} */ ({ A: 'PLAINTEXT' }) })
   const closed = { 'auto.create.topics.enable': 'false' }
   const compacted = { topic: 'users', configEntries: [{ name: 'cleanup.policy', value: 'compact' }] }
-  assert.match(kcatHint(addresses, {}, []), /-P -t greetings\n/)
-  assert.match(kcatHint(addresses, closed, [compacted, { topic: 'orders' }]), /-P -t orders\n/)
-  assert.equal(kcatHint(addresses, closed, [compacted]), '')
+  assert.match(kafkaHint(addresses, {}, []), /produce .* --topic greetings\n/)
+  assert.match(kafkaHint(addresses, closed, [compacted, { topic: 'orders' }]), /produce .* --topic orders\n/)
+  assert.equal(kafkaHint(addresses, closed, [compacted]), '')
   assert.match(securityHint([{ tls: true, clientCertificate: true }]), /need TLS and a client certificate/)
   const secure = { tls: true, users: true }
   assert.deepEqual(

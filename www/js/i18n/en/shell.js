@@ -61,6 +61,7 @@ export default {
   'nav.subscriptions': 'Topics',
   'nav.topics': 'Topics',
   'nav.records': 'Records',
+  'nav.schemas': 'Schemas',
   'nav.groups': 'Groups',
   'nav.transactions': 'Transactions',
   'nav.rabbitmq': 'Play with RabbitMQ clients',

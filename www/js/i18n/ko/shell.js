@@ -57,6 +57,7 @@ export default {
   'nav.subscriptions': '토픽',
   'nav.topics': '토픽',
   'nav.records': '레코드',
+  'nav.schemas': '스키마',
   'nav.groups': '그룹',
   'nav.transactions': '트랜잭션',
   'nav.rabbitmq': 'RabbitMQ 클라이언트로 해 보기',

@@ -3,6 +3,8 @@ import { html } from 'lit'
 import { explain, number, t } from '../../i18n/index.js'
 import { instanceButtons } from '../instance-buttons.js'
 import { partitionsInWords } from '../partitions.js'
+import { printable } from '../picture/captions.js'
+import { recordLabel } from '../schemas/labels.js'
 
 /**
  * The partitions that a member of a consumer group will have, and how far it is on the way there.
@@ -74,7 +76,11 @@ export function memberCard(entry, silence, described, isMember) {
         ? html`<ol class="records mono" aria-label=${t('groups.latest', { name: spec.clientId })}>
               ${(figures?.latest ?? []).map(
                 ({ topic, partition, offset, key, value }) =>
-                  html`<li>${topic}-${partition} @${offset} <bdi>${key ?? '–'}</bdi> <bdi>${value ?? '–'}</bdi></li>`,
+                  html`<li>
+                    ${topic}-${partition} @${offset}
+                    <bdi>${printable(recordLabel({ topic, partition, offset }, key, 'key') ?? '–')}</bdi>
+                    <bdi>${printable(recordLabel({ topic, partition, offset }, value) ?? '–')}</bdi>
+                  </li>`,
               )}
             </ol>
             <div class="row">

@@ -3,6 +3,7 @@ import { html } from 'lit'
 import { keyed } from 'lit/directives/keyed.js'
 import { t } from '../../i18n/index.js'
 import { View } from '../../kit/view.js'
+import { schemas } from '../../state/schemas.js'
 import './list.js'
 import { Search } from './search-form.js'
 
@@ -10,6 +11,7 @@ import { Search } from './search-form.js'
 export class MessageBrowser extends View {
   /** @type {import('lit').PropertyDeclarations} */
   static properties = { side: { attribute: false }, sources: { state: true }, picked: { state: true } }
+  #version = schemas.version
 
   /** @param {string[]} fields of a filter */
   constructor(fields) {
@@ -18,6 +20,11 @@ export class MessageBrowser extends View {
     /** By their names. @type {Record<string, import('./list.js').Source<{ id: number }>> | null} */ this.sources = null
     /** The open message, and the list that it is from. @type {{ list: string, ref: Ref } | null} */ this.picked = null
     this.search = new Search(this, fields, () => this.restart())
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    this.own(schemas.onChange(() => this.requestUpdate()))
   }
 
   /** Makes the lists again, for another search or selection. */
@@ -42,6 +49,7 @@ export class MessageBrowser extends View {
 
   /** @param {Map<string, unknown>} _changed */
   willUpdate(_changed) {
+    if (this.#version !== schemas.version) [this.sources, this.#version] = [null, schemas.version]
     this.sources ??= this.sourcesOf(this.search.current.test)
   }
 

@@ -1,5 +1,6 @@
 // Shows keys, values and headers: as text if they are text, else as hex.
 import { laidOut, withoutEscapes } from '../../formats/json-text.js'
+import { printable } from '../picture/captions.js'
 
 const strict = new TextDecoder('utf-8', { fatal: true })
 const lenient = new TextDecoder()
@@ -53,12 +54,19 @@ function isJson(text) {
   }
 }
 
+/** Binary data with many words shows them, with a dot for the bytes between. @param {Uint8Array} bytes */
+function binaryPreview(bytes) {
+  const text = loosely(bytes)
+  const words = text.match(/[\p{L}\p{N} ]{4,}/gu)?.join('') ?? ''
+  return words.length * 4 > bytes.length ? printable(text) : `0x ${asHex(bytes.subarray(0, 32))}`
+}
+
 /** One line of a value. @param {Uint8Array | null} bytes @param {number} [size] of the whole value @returns {string | null} */
 export function preview(bytes, size = bytes?.length ?? 0) {
   if (bytes === null) return null
   const cut = bytes.subarray(0, PREVIEW_BYTES)
   const text = size > cut.length ? startAsText(cut) : asText(cut)
-  const line = text === null ? `0x ${asHex(cut.subarray(0, 32))}` : withLetters(text)
+  const line = text === null ? binaryPreview(cut) : withLetters(text)
   return line.replace(/\s+/g, ' ') + (size > cut.length ? '…' : '')
 }
 

@@ -29,6 +29,7 @@ import { loosely, readable } from './bytes.js'
  * @property {number} [offset]
  * @property {string} [exchange]
  * @property {Record<string, Uint8Array>} [properties]
+ * @property {{ key: Uint8Array | null, value: Uint8Array | null }} [stored] the bytes, if `key` and `value` are decoded
  * @property {string[]} [texts] what else its list shows of it
  */
 
@@ -182,7 +183,7 @@ export function compile(source, fields = FIELDS.record) {
         return { of: (row) => named((token.text === 'header' ? row.headers : row.properties) ?? {}, path) }
       default:
         if (path.length) throw new FilterError('noPath', token.column, token.text)
-        if (token.text === 'size') return { of: (row) => (row.key?.length ?? 0) + (row.value?.length ?? 0) }
+        if (token.text === 'size') return { of: (row) => sizeOf(row.stored ?? row) }
         return { of: (row) => Reflect.get(row, token.text), time: token.text === 'timestamp' }
     }
   }
@@ -225,6 +226,9 @@ function decoded(bytes) {
   if (!known) latest = [{ bytes, text: loosely(bytes), exact: new Map() }, ...latest.slice(0, 1)]
   return known ?? latest[0]
 }
+
+/** @param {Pick<Row, 'key' | 'value'>} row */
+const sizeOf = ({ key, value }) => (key?.length ?? 0) + (value?.length ?? 0)
 
 /** The same letters may be composed or not: macOS writes 서 as two code points. @param {string} text */
 export const composed = (text) => (/[\u0300-\uffff]/.test(text) ? text.normalize() : text)

@@ -2,6 +2,7 @@
 import { t } from '../../i18n/index.js'
 import { emptyState } from '../../kit/parts.js'
 import { html } from 'lit'
+import { searchable, withDecoded } from '../schemas/decode.js'
 import { Source } from './list.js'
 
 /** The rows that are read around a missing one, and the most that are kept. */
@@ -52,6 +53,11 @@ export class IdSource extends Source {
   /** @abstract @param {Item} _item @returns {import('./filter.js').Row} */
   rowOf(_item) {
     return { key: null, value: null, headers: {}, timestamp: null }
+  }
+
+  /** What a schema may decode. @abstract @param {Item} _item @returns {Parameters<typeof withDecoded>[0]} */
+  partsOf(_item) {
+    return {}
   }
 
   /** @param {number[]} ids @param {number[]} [changed] those that a search must look at again */
@@ -124,7 +130,9 @@ export class IdSource extends Source {
     for await (const { ids, items, done } of this.#slices(open, signal)) {
       for (const id of ids) {
         const item = items.get(id)
-        verdicts.set(id, Boolean(item && this.#test?.(this.rowOf(item))))
+        const verdict =
+          item && withDecoded(this.partsOf(item), (decoded) => this.#test?.(searchable(this.rowOf(item), decoded)))
+        verdicts.set(id, Boolean(verdict instanceof Promise ? await verdict : verdict))
         if (progress && verdicts.get(id)) found.push(id)
       }
       if (progress) this.ids = found

@@ -9,6 +9,7 @@ import { Job } from '../../kit/job.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import '../../kit/virtual.js'
+import { schemas } from '../../state/schemas.js'
 import { Columns } from './columns.js'
 import { save } from './save.js'
 
@@ -98,12 +99,19 @@ export class MessageList extends View {
   #saving = new Job(this)
   /** The most rows so far. A list whose height follows its rows only grows, so that the page below it stays still. */
   #rowsMost = 0
+  /** Other schemas give other fields. */
+  #version = schemas.version
 
   constructor() {
     super()
     /** @type {Source<unknown>} */ this.source = new Source()
     /** @type {unknown} */ this.picked = null
     this.isLive = true
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    this.own(schemas.onChange(() => this.requestUpdate()))
   }
 
   disconnectedCallback() {
@@ -123,6 +131,10 @@ export class MessageList extends View {
       ;[this.#drawn, this.#unwatch, this.#rowsMost, source.list] = [source, null, 0, this]
       if (!this.#saving.running) this.#saving.dismiss()
       source.toTop()
+    }
+    if (this.#version !== schemas.version) {
+      this.#version = schemas.version
+      source.columns = Object.assign(new Columns(source), { chosen: source.columns.chosen })
     }
     this.#unwatch ??= source.watch()
     source.willUpdate()

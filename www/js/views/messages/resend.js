@@ -5,10 +5,13 @@ import { repeat } from 'lit/directives/repeat.js'
 import { t } from '../../i18n/index.js'
 import { field } from '../../kit/field.js'
 import { openForm } from '../../kit/form-dialog.js'
-import { toast } from '../../kit/toasts.js'
+import { during, toast } from '../../kit/toasts.js'
+import { decode, mayBeEncoded } from '../schemas/decode.js'
+import { Encoder } from '../schemas/encoder.js'
 import { asHex, asText, fromHex } from './bytes.js'
 
 /** @typedef {import('../../kit/field.js').Form} Form */
+/** @typedef {import('../schemas/decode.js').Stored & { name: string, label: string }} Part */
 
 /** The largest key or body that is put into a field. */
 const EDITED_BYTES_MAX = 256 * 1024
@@ -45,15 +48,25 @@ export class Data {
   /** `kept`: it is too large for a field. `cut`: its end is unknown, so the user must enter another one. */ #state
   /** The content of the field as long as the user has changed nothing. */ #unchanged
 
-  /** @param {import('./viewer.js').Part} part @param {{ isNullable?: boolean }} [options] */
-  constructor(part, { isNullable = false } = {}) {
+  /** Waits for the part's schema. @param {Part} part @param {{ isNullable?: boolean }} [options] */
+  static async of(part, options) {
+    const isDecodable = mayBeEncoded(part) && (part.bytes?.length ?? 0) <= EDITED_BYTES_MAX
+    const decoded = isDecodable
+      ? await during(t('schemas.loading'), () => decode(part)).catch(() => undefined)
+      : undefined
+    return new Data(part, options, (decoded?.json?.length ?? 0) > EDITED_BYTES_MAX ? undefined : decoded)
+  }
+
+  /** @param {Part} part @param {{ isNullable?: boolean }} [options] @param {import('../schemas/decode.js').Decoded} [decoded] */
+  constructor(part, { isNullable = false } = {}, decoded = undefined) {
     const { name, bytes, size = 0 } = part
     const length = bytes?.length ?? 0
     this.#part = part
     this.#state = size > length ? 'cut' : length > EDITED_BYTES_MAX ? 'kept' : 'shown'
     this.#types = [...(this.#state === 'kept' ? ['kept'] : []), 'text', 'hex', ...(isNullable ? ['null'] : [])]
     this.#unchanged = this.#state === 'shown' ? editable(bytes) : { type: this.#types[0], text: '' }
-    this.values = { [name]: this.#unchanged.text, [`${name}Type`]: this.#unchanged.type }
+    this.encoder = new Encoder(name, part, decoded)
+    this.values = { [name]: this.encoder.untouched || this.#unchanged.text, [`${name}Type`]: this.#unchanged.type }
     this.rules = { [name]: parsing((values) => this.bytes(values)) }
   }
 
@@ -61,6 +74,7 @@ export class Data {
   bytes(values) {
     const { name, bytes } = this.#part
     const [text, type] = [values[name], values[`${name}Type`]]
+    if (this.encoder.isOn) return this.encoder.encode(text)
     if (this.#state === 'cut' && !text) throw new Error(t('messages.needsBody'))
     if (type === 'kept' || (type === this.#unchanged.type && text === this.#unchanged.text)) return bytes
     const hasCrLf = this.#unchanged.text.includes('\r\n') && !/(^|[^\r])\n/.test(this.#unchanged.text)
@@ -70,7 +84,13 @@ export class Data {
   /** @param {Form} form @param {'text' | 'textarea'} control */
   view(form, control) {
     const { name, label, bytes, size = bytes?.length ?? 0 } = this.#part
-    const type = form.values[`${name}Type`]
+    const { encoder } = this
+    encoder.toPlain = (text) => {
+      const plain = editable(tried(() => encoder.encode(text)) ?? bytesOf('text', text))
+      form.values[`${name}Type`] = plain.type
+      return plain.text
+    }
+    const type = encoder.isOn ? 'json' : form.values[`${name}Type`]
     const hints = {
       cut: t('messages.bodyCut', { shown: { bytes: bytes?.length ?? 0 }, size: { bytes: size } }),
       kept: t('messages.bodyKept', { size: { bytes: size } }),
@@ -78,15 +98,17 @@ export class Data {
     const hint = this.#state === 'cut' ? hints.cut : type === 'kept' ? hints.kept : undefined
     // The bytes stay the same when their encoding changes, if the new one can show them.
     const convert = (/** @type {import('../../kit/field.js').Entered} */ { target: { name: changed, value: to } }) => {
-      const from = changed !== name && (type === 'hex' || type === 'text') && tried(() => this.bytes(form.values))
+      const from =
+        changed === `${name}Type` && (type === 'hex' || type === 'text') && tried(() => this.bytes(form.values))
       if (!from) return
       if (to === 'hex') form.set(name, asHex(from))
       else if (to === 'text' && editable(from).type === 'text') form.set(name, editable(from).text)
     }
     const options = this.#types.map((value) => ({ value, label: t(`messages.as.${value}`) }))
     return html`<div class="row" @change=${{ handleEvent: convert, capture: true }}>
-      ${field(form, name, { label, type: control, mono: true, width: 24, hint, disabled: type === 'null' || type === 'kept' })}
-      ${field(form, `${name}Type`, { label: t('messages.encodingOf', { label }), type: 'select', options })}
+      ${field(form, name, { label, type: control, mono: true, width: 24, rows: encoder.isOn ? 8 : 4, hint, disabled: type === 'null' || type === 'kept' })}
+      ${encoder.isOn ? '' : field(form, `${name}Type`, { label: t('messages.encodingOf', { label }), type: 'select', options })}
+      ${encoder.view(form)}
     </div>`
   }
 }
@@ -112,12 +134,12 @@ function tried(work) {
 
 /**
  * @template Header
- * @param {{ values: Record<string, string>, rules?: Record<string, import('../../kit/field.js').Rule>, data: Data[],
+ * @param {{ title?: string, values: Record<string, string>, rules?: Record<string, import('../../kit/field.js').Rule>, data: Data[],
  *   headers: Headers<Header>, fields: (form: Form, headers: unknown) => unknown,
  *   send: (values: Record<string, string>, headers: Header[], signal: AbortSignal) => Promise<{ text: string, isBad?: boolean }> }} message
  *   `send` resolves with the sentence that says where the message went
  */
-export async function resend({ values: given, rules: givenRules, data, headers, fields, send }) {
+export async function resend({ title, values: given, rules: givenRules, data, headers, fields, send }) {
   const values = Object.assign({ ...given }, ...data.map((one) => one.values))
   /** @type {Record<string, import('../../kit/field.js').Rule>} */
   const rules = Object.assign({ ...givenRules }, ...data.map((one) => one.rules))
@@ -172,7 +194,7 @@ export async function resend({ values: given, rules: givenRules, data, headers, 
   }
 
   const dialog = openForm({
-    title: () => t('messages.resend'),
+    title: () => title ?? t('messages.resend'),
     action: () => t('messages.send'),
     values,
     rules,

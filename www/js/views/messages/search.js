@@ -31,8 +31,13 @@ export function containing(text) {
   }
   const isAmong = (/** @type {import('./filter.js').Row['headers']} */ all) =>
     headersOf(all).some(([name, one]) => has(name) || isIn(one))
-  return ({ key, value, headers, properties = {}, texts = [] }) =>
-    isIn(value) || isIn(key) || isAmong(headers) || Object.values(properties).some(isIn) || texts.some(has)
+  return ({ key, value, headers, properties = {}, texts = [], stored }) =>
+    isIn(value) ||
+    isIn(key) ||
+    isAmong(headers) ||
+    Object.values(properties).some(isIn) ||
+    texts.some(has) ||
+    Boolean(stored && (isIn(stored.value) || isIn(stored.key)))
 }
 
 /** @param {Uint8Array} whole @param {Uint8Array} part */

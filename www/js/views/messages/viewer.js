@@ -8,6 +8,10 @@ import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { opens } from '../picture/messages.js'
 import { route } from '../picture/route.js'
+import { schemas } from '../../state/schemas.js'
+import { decode, mayBeEncoded } from '../schemas/decode.js'
+import { fileButton } from '../schemas/file-button.js'
+import { sentenceOf } from '../schemas/previews.js'
 import { SHOWN_BYTES, asAscii, asInteger, forms, isDate, preview, shown } from './bytes.js'
 
 useStyles('./messages.css', import.meta.url)
@@ -18,6 +22,7 @@ await addTexts('messages')
  * @property {string} name
  * @property {string} label
  * @property {Uint8Array | null} bytes
+ * @property {import('../schemas/decode.js').Stored} [stored] what a schema may decode
  * @property {string} [none] what null means
  * @property {number} [size] of the whole, if `bytes` are only its beginning
  *
@@ -79,11 +84,18 @@ class Viewer extends View {
   static properties = { message: { attribute: false }, chosen: { state: true } }
   /** The texts that were shown last, since the history changes more often. @type {WeakMap<Uint8Array, { form: string, text: string, ascii: string }>} */
   #texts = new WeakMap()
+  /** @type {WeakMap<Uint8Array, { version: number, decoded?: import('../schemas/decode.js').Decoded, json?: Uint8Array }>} */
+  #decodings = new WeakMap()
 
   constructor() {
     super()
     /** @type {Message} */ this.message = { title: '' }
     /** The user's choice of how to show each part. @type {Record<string, string>} */ this.chosen = {}
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    this.own(schemas.onChange(() => this.requestUpdate()))
   }
 
   updated() {
@@ -99,7 +111,9 @@ class Viewer extends View {
     const { title, lead, notes = [], warning, actions = [], parts = [], facts, history, trace, more } = this.message
     // A long history pushes the body off the screen.
     const body = parts.at(-1)
-    const start = history && body && preview(body.bytes, body.size)
+    const { decoded, json } = (body && this.#decoding(body)) ?? {}
+    const start =
+      history && body && (json && decoded?.state === 'decoded' ? preview(json) : preview(body.bytes, body.size))
     const close = () => this.dispatchEvent(new CustomEvent('close', { bubbles: true }))
     const button = (/** @type {Action} */ { name, label, run, isDangerous }) =>
       html`<button type="button" class="small ${isDangerous ? 'danger' : ''}" data-do=${name} @click=${run}>
@@ -126,20 +140,42 @@ class Viewer extends View {
     </div>`
   }
 
+  /** Undefined for text and numbers without a schema. @param {Part} part */
+  #decoding({ bytes: data, stored, size = 0 }) {
+    if (!data || !stored) return undefined
+    if (!mayBeEncoded(stored) && (forms(data, size > data.length)[0] !== 'hex' || asInteger(data))) return undefined
+    const { version } = schemas
+    if (this.#decodings.get(data)?.version !== version) {
+      const decoding = { version }
+      this.#decodings.set(data, decoding)
+      decode(stored).then((decoded) => {
+        Object.assign(decoding, { decoded, json: decoded.json && new TextEncoder().encode(decoded.json) })
+        this.requestUpdate()
+      })
+    }
+    return this.#decodings.get(data)
+  }
+
   /** @param {Part} part */
-  #part({ name, label, bytes: data, none, size = data?.length ?? 0 }) {
+  #part(part) {
+    const { name, label, bytes: raw, none, size = raw?.length ?? 0, stored } = part
     const head = (/** @type {unknown} */ tools) =>
       html`<div class="row spread">
         <h3>${label}</h3>
         ${tools}
       </div>`
-    if (data === null)
+    if (raw === null)
       return html`<section class="record-part" data-part=${name}>
         ${head('')}
         <p class="rate">${none}</p>
       </section>`
-    const possible = forms(data, size > data.length)
+    const { decoded, json } = this.#decoding(part) ?? {}
+    const isDecoded = decoded?.state === 'decoded'
+    /** @type {import('./bytes.js').Shape[]} */
+    const possible = isDecoded ? ['json', 'hex'] : forms(raw, size > raw.length)
     const form = possible.find((one) => one === this.chosen[name]) ?? possible[0]
+    const data = (isDecoded && form === 'json' && json) || raw
+    const whole = data === raw ? size : data.length
     if (this.#texts.get(data)?.form !== form)
       this.#texts.set(data, {
         form,
@@ -147,7 +183,7 @@ class Viewer extends View {
         ascii: form === 'hex' ? asAscii(data.subarray(0, SHOWN_BYTES)) : '',
       })
     const { text, ascii } = this.#texts.get(data) ?? {}
-    const integer = asInteger(data)
+    const integer = !isDecoded && asInteger(raw)
     const shownBytes = Math.min(data.length, SHOWN_BYTES)
     return html`<section class="record-part" data-part=${name}>
       ${head(
@@ -185,11 +221,34 @@ class Viewer extends View {
         aria-label=${label}
       ><code>${text}</code>${ascii ? html`<code>${ascii}</code>` : ''}</pre>
       ${integer ? html`<p class="rate">${t('messages.asInteger', { integer })}</p>` : ''}
-      ${size > shownBytes ? html`<p class="rate">${t('records.cut', { shown: { bytes: shownBytes }, size: { bytes: size } })}</p>` : ''}
+      ${whole > shownBytes ? html`<p class="rate">${t('records.cut', { shown: { bytes: shownBytes }, size: { bytes: whole } })}</p>` : ''}
+      ${decoded && stored && !(integer && decoded.state === 'plain') ? schemaNote(decoded, stored.scopes) : ''}
+      ${
+        json && !isDecoded
+          ? html`<p class="rate">${t('schemas.readable')}</p>
+              <pre
+                class="data"
+                data-readable
+                tabindex="0"
+                role="group"
+                aria-label=${t('schemas.readable')}
+              ><code>${shown(json, 'json')}</code></pre>`
+          : ''
+      }
     </section>`
   }
 }
 customElements.define('tabmq-message', Viewer)
+
+/** @param {import('../schemas/decode.js').Decoded} decoded @param {import('../../state/schemas.js').Scope[]} scopes */
+function schemaNote(decoded, scopes) {
+  const { state, schema, file } = decoded
+  return html`<div class="inline message-schema" data-schema=${state}>
+    <span class="note ${state === 'decoded' || state === 'plain' ? '' : 'warn'}">${sentenceOf(decoded)}</span>
+    ${schema?.id ? html`<a href="#/schemas?id=${schema.id}">${t('schemas.show')}</a>` : ''}
+    ${scopes.length && (file || state !== 'decoded') ? fileButton(scopes, 'small') : ''}
+  </div>`
+}
 
 /** The first time is a time of day, and the later ones count from it. @param {string} label @param {Step[]} steps */
 function stepList(label, steps) {

@@ -19,6 +19,7 @@ import { playBar } from '../map/bar.js'
 import { openMessage } from '../messages/open.js'
 import { layerSwitches } from '../picture/layers.js'
 import '../picture/picture.js'
+import { schemas } from '../../state/schemas.js'
 import { Composer } from './composer.js'
 import { CONSUMERS_MAX, brokerButton, clientButtons, freeGroup } from './controls.js'
 import { Playback } from './playback.js'
@@ -95,6 +96,7 @@ class Play extends View {
       this.layers.includes('commits') || hasForeignMembers() || foreignProducers(this.topic).length
     this.own(app.store.watch(['lags'], () => needsCommits() && changed()))
     this.own(members.onMembers(changed))
+    this.own(schemas.onChange(() => this.#changed()))
     for (const notifier of [app.demo, kafkaServices()]) this.own(notifier.onChange(() => this.requestUpdate()))
     this.own(app.source.subscribe((event) => this.#heard(event)))
     members.onDelivery.add(changed)

@@ -3,6 +3,7 @@
 import { app } from '../../app.js'
 import { endOf } from '../../state/lag.js'
 import * as members from '../../work/members.js'
+import { recordLabel } from '../schemas/labels.js'
 import { forget, isSending, messagesTo } from './messages.js'
 import { OWN, clientId, recordId } from './scene.js'
 import { Tail } from './tail.js'
@@ -183,7 +184,15 @@ export class Playback {
   #fly(from, to, { partition, offset, label }, isOwn) {
     const record = recordId(partition, offset)
     return this.#view.fly(
-      { from, to, record, lane: partition, kind: 'record', label, isOwn },
+      {
+        from,
+        to,
+        record,
+        lane: partition,
+        kind: 'record',
+        label: recordLabel({ topic: this.topic, partition, offset }, label),
+        isOwn,
+      },
       isOwn ? OWN_MS : OTHER_MS,
     )
   }

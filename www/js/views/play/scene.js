@@ -5,6 +5,7 @@ import { t } from '../../i18n/index.js'
 import { endOf, lagIn } from '../../state/lag.js'
 import { clientsOf, settingsOf } from '../../work/clients.js'
 import { producers } from '../traffic/producers.js'
+import { recordLabel } from '../schemas/labels.js'
 import { messagesTo } from './messages.js'
 
 /**
@@ -75,10 +76,16 @@ function partitionOf({ topic, lanes }, partition, known, room) {
   const pinned = lastBefore(first)
   /** @param {number} offset @param {Cell['state']} state @returns {Cell} */
   const cell = (offset, state) => {
-    const { label, key, marker } = tail.contents.get(offset) ?? {}
+    const { label, key, integer, marker } = tail.contents.get(offset) ?? {}
     const message = own.find((one) => one.offset === offset)
     if (marker) return { offset, state: marker }
-    return { offset, state, record: recordId(partition, offset), label: label ?? message?.label, key, isOwn: !!message }
+    const place = { topic, partition, offset }
+    const decodedKey = recordLabel(place, key, 'key')
+    return {
+      ...{ offset, state, record: recordId(partition, offset), isOwn: !!message },
+      label: recordLabel(place, label) ?? message?.label,
+      key: decodedKey === key ? (integer ?? key) : decodedKey,
+    }
   }
   const replicas = known.replicas.map((broker) => {
     const { logStart: start = 0, logEnd = 0, segments = [], highWatermark: itsOwn = 0 } = progress[broker] ?? {}
@@ -150,7 +157,7 @@ function ownClients(playback) {
         id: recordId(partition, offset),
         lane: partition,
         offset,
-        label,
+        label: recordLabel({ topic, partition, offset }, label),
         isOwn,
       }))
       return { ...client, done: member.figures?.read ?? 0, partitions: partitionsOf(member, topic), received }

@@ -3,8 +3,9 @@ import { decodeBatches } from '../../../sdk/index.js'
 import { app } from '../../app.js'
 import { keyLabelOf, labelOf } from '../../source/receipts.js'
 import { asInteger } from '../messages/bytes.js'
+import { prepareLabel } from '../schemas/labels.js'
 
-/** @typedef {{ label?: string, key?: string | null, marker?: 'commit' | 'abort', isGone?: boolean }} Content */
+/** @typedef {{ label?: string, key?: string | null, integer?: string | null, marker?: 'commit' | 'abort', isGone?: boolean }} Content `integer`: the key as a number */
 
 /** An answer has at least one whole batch, however large. */
 const READ_BYTES = 16 << 10
@@ -37,7 +38,7 @@ export class Tail {
         const request = { topic, partition, offset, maxBytes: READ_BYTES, timeout: READ_TIMEOUT_MS }
         const batches = decodeBatches((await app.source.fetchBatches(request)).bytes)
         if (!batches.length) break
-        for (const batch of batches) this.#take(batch, offset, to)
+        await Promise.all(batches.flatMap((batch) => this.#take(batch, offset, to)))
         // What compaction has removed is in no batch.
         for (let gap = offset; gap < to && gap <= batches[batches.length - 1].lastOffset; gap++)
           if (!contents.has(gap)) contents.set(gap, { isGone: !batches.some(({ error }) => error) })
@@ -51,11 +52,22 @@ export class Tail {
 
   /** @param {ReturnType<typeof decodeBatches>[0]} batch @param {number} from @param {number} to */
   #take({ control, messages }, from, to) {
-    for (const { offset, key, value } of messages) {
+    const decoding = []
+    for (const message of messages) {
+      const { offset, key, value } = message
       if (Number(offset) < from || Number(offset) >= to) continue
       // The fourth byte of a marker's key is Kafka's ControlRecordType.
       if (control) this.contents.set(Number(offset), { marker: key?.[3] ? 'commit' : 'abort' })
-      else this.contents.set(Number(offset), { label: labelOf(value), key: key && (asInteger(key) ?? keyLabelOf(key)) })
+      else {
+        const content = { label: labelOf(value), key: key && keyLabelOf(key), integer: key && asInteger(key) }
+        const place = { topic: this.topic, partition: this.partition, offset }
+        this.contents.set(Number(offset), content)
+        decoding.push(
+          prepareLabel(place, content.label, 'value', message),
+          prepareLabel(place, content.key ?? '', 'key', message),
+        )
+      }
     }
+    return decoding
   }
 }

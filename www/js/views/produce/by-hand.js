@@ -9,6 +9,9 @@ import { duration, number, t } from '../../i18n/index.js'
 import { commandsOf } from '../../commands/index.js'
 import { keyLabelOf } from '../../source/receipts.js'
 import { hindranceOfRecords } from '../../state/hindrances.js'
+import { schemas, scopesOfTopic } from '../../state/schemas.js'
+import { Encoder } from '../schemas/encoder.js'
+import { fileButton } from '../schemas/file-button.js'
 import { recordsLink } from './topic.js'
 
 const SENT_SHOWN = 5
@@ -17,23 +20,29 @@ const CELLS_MAX = 48
 
 class ByHand extends View {
   static slices = ['topics', 'page']
-  static properties = { chosen: {} }
+  static properties = { chosen: {}, subject: {} }
   /**
    * The latest sends, newest first.
    * @type {{ topic: string, partition: number, offset: string, key: string | null }[]}
    */
   #sent = []
+  /** Those of the chosen topic. @type {{ of: string, key: Encoder, value: Encoder } | undefined} */
+  #made
 
   constructor() {
     super()
     /** The topic that the address names. */
     this.chosen = ''
+    /** The subject that the address names for the value. */
+    this.subject = ''
     this.form = new Form(
       this,
       { topic: '', partition: '', acks: '-1', key: '', value: 'hello', headers: '', tombstone: false },
       {
         topic: needed(),
         partition: (text) => this.#wrongPartition(text),
+        key: (text) => this.#misfit('key', text),
+        value: (text, { tombstone }) => (tombstone ? '' : this.#misfit('value', text)),
         headers: (text) => headersOf(text).wrong,
       },
     )
@@ -43,6 +52,42 @@ class ByHand extends View {
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
     if (changed.has('chosen') && this.chosen) this.form.values.topic = this.chosen
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    this.own(schemas.onChange(() => this.requestUpdate()))
+  }
+
+  get #encoders() {
+    const [{ values, errors }, before] = [this.form, this.#made]
+    const named = !this.chosen || this.chosen === values.topic ? this.subject : ''
+    const of = `${values.topic} ${named}`
+    if (before?.of === of) return before
+    const make = (/** @type {'key' | 'value'} */ part, /** @type {string} */ untouched, subject = '') => {
+      const isWanted = Boolean(subject || before?.[part].isOn)
+      before?.[part].close()
+      if (values[part] === before?.[part].untouched) values[part] = untouched
+      errors[part] = ''
+      const encoder = new Encoder(part, { bytes: null, scopes: [{ part, name: values.topic }] })
+      return Object.assign(encoder, { untouched, isWanted, preferred: [subject, `${values.topic}-${part}`] })
+    }
+    return (this.#made = { of, key: make('key', ''), value: make('value', 'hello', named) })
+  }
+
+  /** Throws if the text does not fit the chosen schema. @param {'key' | 'value'} part @param {string} text */
+  #encoded(part, text) {
+    return this.#encoders[part].isOn && (text || part === 'value') ? this.#encoders[part].encode(text) : text
+  }
+
+  /** @param {'key' | 'value'} part @param {string} text */
+  #misfit(part, text) {
+    try {
+      this.#encoded(part, text)
+      return ''
+    } catch (error) {
+      return error.message
+    }
   }
 
   render() {
@@ -56,6 +101,8 @@ class ByHand extends View {
         ${emptyState(t('produce.noTopic'), html`<a class="button" href="#/topics">${t('produce.makeTopic')}</a>`)}
       </section>`
     }
+    const { key, value } = this.#encoders
+    const choices = [value, key].map((one) => one.view(this.form))
     return html`<section class="panel">
       <h2>${t('produce.byHand')}</h2>
       <form
@@ -72,7 +119,8 @@ class ByHand extends View {
           ${field(this.form, 'key', { label: t('record.key'), width: 16, mono: true, placeholder: t('produce.noKey') })}
           ${field(this.form, 'partition', { label: t('topics.partition'), width: 8, placeholder: t('produce.byKey') })}
         </div>
-        ${field(this.form, 'value', { label: t('record.value'), type: 'textarea', mono: true, disabled: values.tombstone })}
+        ${field(this.form, 'value', { label: t('record.value'), type: 'textarea', mono: true, rows: value.isOn ? 8 : 4, disabled: values.tombstone })}
+        ${choices.some(Boolean) ? html`<div class="row">${choices}</div>` : ''}
         <details>
           <summary>${t('produce.headers')}</summary>
           ${field(this.form, 'headers', { label: t('produce.headersLabel'), type: 'textarea', mono: true, placeholder: 'trace-id: 42' })}
@@ -84,7 +132,7 @@ class ByHand extends View {
         ${this.#target()}
         <div class="row">
           <button class="primary" ?disabled=${this.form.busy}>${t('produce.send')}</button
-          >${copyAs(commandsOf([{ what: 'send', given: [sendOf(values)] }]))}
+          >${key.isOn || value.isOn ? '' : copyAs(commandsOf([{ what: 'send', given: [sendOf(values)] }]))}${fileButton(scopesOfTopic(values.topic))}
         </div>
       </form>
       ${this.form.note('produce')}
@@ -109,10 +157,10 @@ class ByHand extends View {
     const { topic, partition, key } = this.form.values
     const partitions = app.store.sources.partitions(topic)
     const count = partitions.length
-    if (count === 0) return ''
+    if (count === 0 || this.#misfit('key', key)) return ''
     const chosen = String(partition).trim()
     if (chosen && this.#wrongPartition(chosen)) return ''
-    const at = chosen ? Number(chosen) : key ? partitionOfKey(key, count) : null
+    const at = chosen ? Number(chosen) : key ? partitionOfKey(this.#encoded('key', key), count) : null
     const leader = at === null ? null : partitions[at]?.leader
     const why = chosen
       ? t('produce.target.chosen', { partition: at })
@@ -141,7 +189,8 @@ class ByHand extends View {
   async #send(values, signal) {
     const { topic, key } = values
     const began = performance.now()
-    const sent = this.producer.send(sendOf(values))
+    const value = values.tombstone ? null : this.#encoded('value', values.value)
+    const sent = this.producer.send(sendOf({ ...values, key: this.#encoded('key', key), value }))
     // After Cancel the record must not be sent any more.
     signal.addEventListener('abort', async () => {
       await this.producer.disconnect({ force: true })

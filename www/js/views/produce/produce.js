@@ -32,7 +32,7 @@ class Produce extends View {
         ${home() === 'play' ? html`<a href="#/play">${t('produce.back')}</a>` : ''}
       </div>
       <div class="layout produce-layout">
-        <tabmq-by-hand .chosen=${topic}></tabmq-by-hand>
+        <tabmq-by-hand .chosen=${topic} .subject=${this.query.get('subject') ?? ''}></tabmq-by-hand>
         <tabmq-from-file></tabmq-from-file>
         <tabmq-generators .chosen=${topic}></tabmq-generators>
       </div>`

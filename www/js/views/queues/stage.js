@@ -226,6 +226,7 @@ export class Stage extends View {
     }
     return html`${heading}${playBar(this.broker, { vhost })}${this.#elsewhere()}
       <tabmq-queue-picture
+        .decodes=${true}
         .narrowPx=${NARROW_PX}
         .vhost=${vhost}
         .scene=${scene}

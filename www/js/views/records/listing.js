@@ -47,7 +47,7 @@ export class Listing {
 
   /**
    * @param {import('./merge.js').Log<R>} log @param {Range[]} ranges of all partitions, empty ones too
-   * @param {{ newestFirst: boolean, keep: (row: R) => T, viewer: Viewer, blockRecords?: number }} options
+   * @param {{ newestFirst: boolean, keep: (row: R) => T | Promise<T>, viewer: Viewer, blockRecords?: number }} options
    */
   constructor(log, ranges, { newestFirst, keep, viewer, blockRecords = BLOCK_RECORDS }) {
     this.#log = log

@@ -2,12 +2,11 @@
 import { t } from '../../i18n/index.js'
 import { isAt } from './listing.js'
 import { Merger, from } from './merge.js'
-import { brief } from './row.js'
 
 /**
  * @typedef {import('./merge.js').Range} Range
  * @typedef {import('./reader.js').Reader} Reader
- * @typedef {import('../messages/filter.js').Test} Test
+ * @typedef {import('./row.js').Brief | null} Match
  */
 
 const MATCHES_MAX = 1000
@@ -26,7 +25,7 @@ export class Matches {
 
   /**
    * @param {Reader} reader for records that arrive after the search
-   * @param {{ test: Test, newestFirst: boolean, viewer: import('./listing.js').Viewer }} options
+   * @param {{ keep: (row: import('./reader.js').Row) => Match | Promise<Match>, newestFirst: boolean, viewer: import('./listing.js').Viewer }} options
    */
   constructor(reader, options) {
     this.#reader = reader
@@ -93,8 +92,7 @@ export class Matches {
    * @param {(done: number, of: number) => void} [progress]
    */
   async #scan(reader, ranges, rows, progress) {
-    const { test, newestFirst } = this.#options
-    const keep = (/** @type {import('./reader.js').Row} */ row) => (test(row) ? brief(row) : null)
+    const { keep, newestFirst } = this.#options
     for await (const slice of scannerOf(reader, ranges).scan(ranges, newestFirst, keep, progress)) {
       this.#looked += slice.looked
       if (rows.push(...slice.kept.slice(0, MATCHES_MAX - rows.length)) >= MATCHES_MAX) break

@@ -146,7 +146,7 @@ export class Merger {
    * Reads ranges if they are small, else splits them. Both results are oldest first.
    * @template T @param {Range[]} ranges
    * @param {number} rank of the wanted offset, from the oldest
-   * @param {(row: R) => T | null} keep what to keep of a record; null: nothing
+   * @param {(row: R) => T | null | Promise<T | null>} keep what to keep of a record; null: nothing
    * @param {(offsets: number) => void} [progress]
    * @returns {Promise<{ parts: Range[][] } | { kept: T[], looked: number }>} looked: the number of records
    */
@@ -166,7 +166,7 @@ export class Merger {
 
   /**
    * All that is kept of the ranges' records, in order and in slices.
-   * @template T @param {Range[]} ranges @param {boolean} newestFirst @param {(row: R) => T | null} keep
+   * @template T @param {Range[]} ranges @param {boolean} newestFirst @param {(row: R) => T | null | Promise<T | null>} keep
    * @param {(done: number, of: number) => void} [progress] in offsets
    */
   async *scan(ranges, newestFirst, keep, progress) {
@@ -187,7 +187,7 @@ export class Merger {
 
   /**
    * Null if there are far more records than expected.
-   * @template T @param {Range[]} ranges @param {(row: R) => T | null} keep @param {(offsets: number) => void} [progress]
+   * @template T @param {Range[]} ranges @param {(row: R) => T | null | Promise<T | null>} keep @param {(offsets: number) => void} [progress]
    */
   async #read(ranges, keep, progress) {
     /** @type {{ time: number, partition: number, item: T }[]} */ const found = []
@@ -203,7 +203,8 @@ export class Merger {
         for (const row of piece.rows) {
           if (row.offset < from || row.offset >= to || ++looked > limit) continue
           time = Math.max(time, row.timestamp)
-          const item = keep(row)
+          const kept = keep(row)
+          const item = kept instanceof Promise ? await kept : kept
           if (item !== null) found.push({ time, partition, item })
           if (performance.now() - rested < WORK_MS) continue
           await new Promise((resolve) => setTimeout(resolve))

@@ -3,9 +3,11 @@ import { html } from 'lit'
 import { app } from '../../app.js'
 import { COLUMNS, csvHead } from '../../formats/saved.js'
 import { number, t, time } from '../../i18n/index.js'
-import { isDate, keyPreview, preview } from '../messages/bytes.js'
-import { jsonOf } from '../messages/columns.js'
+import { isDate } from '../messages/bytes.js'
 import { IdSource } from '../messages/id-source.js'
+import { mayBeEncoded, partsOf } from '../schemas/decode.js'
+import { previewing, schemaTag } from '../schemas/previews.js'
+import { textsOf } from './row.js'
 import { FORMATS } from './lines.js'
 import { sizeOf } from './merge.js'
 import { Reader } from './reader.js'
@@ -133,6 +135,11 @@ export class RecentRecords extends IdSource {
     return { ...item, texts: [item.topic] }
   }
 
+  /** @param {Item} item */
+  partsOf(item) {
+    return partsOf(item.topic, item)
+  }
+
   content() {
     const labels = [t('records.time'), t('topics.topic'), t('messages.place'), t('record.key')]
     const data = (/** @type {string | null} */ text, /** @type {unknown} */ fields = '') =>
@@ -148,12 +155,18 @@ export class RecentRecords extends IdSource {
       columns: html`<div class="record-row record-head recent records" aria-hidden="true">
         ${labels.map((label) => html`<span>${label}</span>`)}${this.columns.head(t('record.value'))}
       </div>`,
-      line: ({ timestamp, topic, partition, offset, key, value }) =>
-        html`<div class="record-row recent records">
+      line: (item, id) => {
+        const { timestamp, topic, partition, offset } = item
+        const previews = Object.values(this.partsOf(item)).map((stored, at) =>
+          mayBeEncoded(stored) ? previewing(`recent ${id} ${at}`, () => stored).preview : undefined,
+        )
+        const { key, value, json, tags } = textsOf(item, previews)
+        return html`<div class="record-row recent records">
           <span>${isDate(timestamp) ? time(timestamp) : '–'}</span><span title=${topic}>${topic}</span
           ><span>${partition} · ${number(offset)}</span
-          >${data(keyPreview(key))}${data(preview(value), this.columns.cells(jsonOf(value)))}
-        </div>`,
+          >${data(key, schemaTag(tags[0]))}${data(value, [this.columns.cells(json), schemaTag(tags[1])])}
+        </div>`
+      },
       refOf: (id) => {
         const { topic, partition, offset } = this.known(id) ?? {}
         return { id, topic, partition, offset }

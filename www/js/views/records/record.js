@@ -8,6 +8,7 @@ import { asInteger, forms, headersOf, isDate, shown } from '../messages/bytes.js
 import { Trace } from '../messages/trace.js'
 import { factList } from '../messages/viewer.js'
 import { senderOf } from '../traffic/producers.js'
+import { partsOf } from '../schemas/decode.js'
 import { coordinatorEpochOf, markerOf } from './control.js'
 import { RecordHistory } from './history.js'
 import { Reader } from './reader.js'
@@ -107,6 +108,7 @@ class RecordView extends View {
   #content(row) {
     const { offset, timestamp, key, value, headers, batch, raw } = row
     const canResend = !batch.control && !isInternalTopic(this.topic)
+    const stored = canResend ? partsOf(this.topic, row) : undefined
     const textOf = (/** @type {Uint8Array} */ one) => shown(one, forms(one)[0] === 'hex' ? 'hex' : 'text')
     return {
       lead: !isDate(timestamp)
@@ -118,8 +120,8 @@ class RecordView extends View {
         : [],
       trace: this.#traceOf(row),
       parts: [
-        { name: 'key', label: t('record.key'), bytes: key, none: t('records.noKey') },
-        { name: 'value', label: t('record.value'), bytes: value, none: t('records.tombstone') },
+        { name: 'key', label: t('record.key'), bytes: key, none: t('records.noKey'), stored: stored?.key },
+        { name: 'value', label: t('record.value'), bytes: value, none: t('records.tombstone'), stored: stored?.value },
       ],
       warning: batch.control ? html`<p class="note warn" data-control>${controlText(row)}</p>` : '',
       facts: factList(

@@ -14,6 +14,8 @@ import { isInternalTopic } from '../../state/internal-topics.js'
 import { topicNames } from '../topics/facts.js'
 import { FIELDS } from '../messages/filter.js'
 import { NO_SEARCH, Search } from '../messages/search-form.js'
+import { schemas, scopesOfTopic } from '../../state/schemas.js'
+import { fileButton } from '../schemas/file-button.js'
 import { goTo } from './go-to.js'
 import { Reader } from './reader.js'
 import { RecordSource, rangesOf } from './source.js'
@@ -52,6 +54,11 @@ class Records extends View {
       topicNames().find((name) => name === selectedTopic) ?? topicNames().find((name) => !isInternalTopic(name))
     if (topic || this.selection.topic)
       this.#select({ topic: topic ?? '', partition: this.selection.topic ? null : this.selection.partition })
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    this.own(schemas.onChange(() => this.requestUpdate()))
   }
 
   updated() {
@@ -209,7 +216,7 @@ class Records extends View {
       ${this.search.view({ label: t('records.text'), example: "value.drink = 'latte' and offset > 100" })}
       <div class="row">
         <button type="button" class="quiet" data-do="go-to" @click=${this.#goTo}>${t('records.goTo')}</button>
-        ${copyAs(commandsOf([{ what: 'consume', given: [read] }]))}
+        ${fileButton(scopesOfTopic(topic))} ${copyAs(commandsOf([{ what: 'consume', given: [read] }]))}
       </div>
       ${this.search.form.note('record')}
     </div>`

@@ -6,15 +6,19 @@ import { t } from '../../i18n/index.js'
 import { field, wholeNumber } from '../../kit/field.js'
 import { headersOf } from '../messages/bytes.js'
 import { Data, bytesOf, editable, resend } from '../messages/resend.js'
+import { headerName, partOf } from '../schemas/decode.js'
 
 /** @typedef {[string, Uint8Array | null]} Header */
 
 const countOf = (/** @type {string} */ topic) => app.store.sources.partitions(topic).length
 
 /** @param {string} topic @param {import('./reader.js').Row} row */
-export function resendRecord(topic, row) {
-  const key = new Data({ name: 'key', label: t('record.key'), bytes: row.key }, { isNullable: true })
-  const value = new Data({ name: 'value', label: t('record.value'), bytes: row.value }, { isNullable: true })
+export async function resendRecord(topic, row) {
+  const key = await Data.of({ name: 'key', label: t('record.key'), ...partOf(topic, row, 'key') }, { isNullable: true })
+  const value = await Data.of(
+    { name: 'value', label: t('record.value'), ...partOf(topic, row, 'value') },
+    { isNullable: true },
+  )
   // A key that another partitioner has placed must stay in its partition, or its records lose their order.
   const isPlaced = row.key !== null && countOf(topic) > 0 && partitionOfKey(row.key, countOf(topic)) !== row.partition
   return resend({
@@ -37,7 +41,12 @@ export function resendRecord(topic, row) {
           ${field(form, 'partition', { label: t('topics.partition'), width: 8, placeholder: t('produce.byKey') })}
         </div>
         ${key.view(form, 'text')} ${value.view(form, 'textarea')} ${headers}`,
-    async send(values, headers, signal) {
+    async send(values, entered, signal) {
+      const outdated = [
+        key.encoder.hasOtherSchema && headerName('key'),
+        value.encoder.hasOtherSchema && headerName('value'),
+      ]
+      const headers = entered.filter(([name]) => !outdated.includes(name))
       const producer = app.kafka.producer()
       const place = values.partition.trim() ? { partition: Number(values.partition) } : {}
       const messages = [{ ...place, key: key.bytes(values), value: value.bytes(values), headers }]

@@ -3,18 +3,34 @@ import { html, nothing } from 'lit'
 import { dateTime, number, t, time } from '../../i18n/index.js'
 import { headersOf, isDate, keyPreview, preview } from '../messages/bytes.js'
 import { jsonOf } from '../messages/columns.js'
+import { previewOf, schemaTag } from '../schemas/previews.js'
 import { markerOf } from './control.js'
 
 /** @typedef {ReturnType<typeof brief>} Brief */
 
-/** What a list keeps of a record. @param {import('./reader.js').Row} row */
-export const brief = ({ partition, offset, timestamp, key, value, headers, batch }) => ({
+/**
+ * A key and a value as a list shows them.
+ * @param {{ key: Uint8Array | null, value: Uint8Array | null }} row @param {(import('../schemas/previews.js').Preview | undefined)[]} previews of both
+ */
+export const textsOf = (row, [key, value]) => ({
+  key: keyPreview(key?.bytes ?? row.key),
+  value: preview(value?.bytes ?? row.value, value?.size),
+  json: jsonOf(value?.bytes ?? row.value, value?.size),
+  tags: [key, value].map((one) => (one?.state === 'decoded' ? undefined : one)),
+})
+
+/**
+ * What a list keeps of a record.
+ * @param {import('./reader.js').Row} row @param {import('../schemas/decode.js').DecodedParts} decoded
+ */
+export const brief = ({ partition, offset, timestamp, key, value, headers, batch }, decoded) => ({
   partition,
   offset,
   timestamp,
-  key: keyPreview(key),
-  value: preview(value),
-  json: jsonOf(value),
+  ...textsOf(
+    { key, value },
+    [decoded.key, decoded.value].map((one) => one && previewOf(one)),
+  ),
   headers: headersOf(headers).length,
   control: batch.control,
   marker: batch.control ? markerOf(key) : null,
@@ -31,7 +47,7 @@ export const columns = (fields) =>
 
 /** @param {Brief} row @param {'commit' | 'abort' | 'open' | null} outcome of the record's transaction @param {unknown} fields their cells */
 export function line(
-  { partition, offset, timestamp, key, value, headers, control, marker, transaction },
+  { partition, offset, timestamp, key, value, headers, control, marker, transaction, tags },
   outcome,
   fields,
 ) {
@@ -42,9 +58,11 @@ export function line(
     ><span title=${isDate(timestamp) ? dateTime(timestamp) : nothing}
       >${isDate(timestamp) ? time(timestamp) : '–'}</span
     >
-    <span class=${key === null || marker ? 'none' : ''}><bdi>${marker ? '–' : (key ?? 'null')}</bdi></span>
+    <span class=${key === null || marker ? 'none' : ''}
+      >${schemaTag(tags[0])}<bdi>${marker ? '–' : (key ?? 'null')}</bdi></span
+    >
     <span class=${value === null ? 'none' : ''}
-      >${fields}${tag ? html`<b class="tag">${tag}</b> ` : ''}${headers ? count : ''}<bdi
+      >${fields}${tag ? html`<b class="tag">${tag}</b> ` : ''}${headers ? count : ''}${schemaTag(tags[1])}<bdi
         >${marker ? t(`records.marker.${marker}`) : (value ?? 'null')}</bdi
       ></span
     >

@@ -6,6 +6,8 @@ import { number, t } from '../../i18n/index.js'
 import { isCompacted, leading } from '../topics/facts.js'
 import { lastKnown } from '../last-known.js'
 import { Source } from '../messages/list.js'
+import { schemas } from '../../state/schemas.js'
+import { partsOf, searchable, withDecoded } from '../schemas/decode.js'
 import { FORMATS } from './lines.js'
 import { Listing } from './listing.js'
 import { Matches, scannerOf } from './matches.js'
@@ -44,7 +46,7 @@ export class RecordSource extends Source {
   /** @type {Reader | undefined} */ #reader
   #abort = new AbortController()
   /** @type {import('./merge.js').Range[]} */ #ranges = []
-  /** The leaders' epochs. With another leader a log may be another one, so the list is read again. */ #epochs = ''
+  /** The leaders' epochs and the schemas' version. When one changes, the list is read again. */ #epochs = ''
   /** @type {unknown} */ #incarnation
   /** The record to scroll to when it is listed. @type {Place | null} */ #due = null
 
@@ -75,6 +77,7 @@ export class RecordSource extends Source {
     // After a start, leaders report their logs one by one. A search then begins again, so that its matches are merged.
     const epochs = partitionsOf(this.#selection)
       .map((one) => one.leader !== null && `${one.leaderEpoch} ${this.#selection.test && !leading(one).highWatermark}`)
+      .concat(`${schemas.version}`)
       .join()
     const incarnation = app.store.sources.incarnation(this.#selection.topic)
     if (!this.#rows) this.#open(ranges)
@@ -129,8 +132,12 @@ export class RecordSource extends Source {
     this.#ranges = ranges
     this.toTop()
     const rows = (this.#rows = test
-      ? new Matches(reader, { test, newestFirst, viewer })
-      : new Listing(reader, ranges, { newestFirst, keep: brief, viewer }))
+      ? new Matches(reader, { keep: this.#matching(brief), newestFirst, viewer })
+      : new Listing(reader, ranges, {
+          newestFirst,
+          keep: (row) => withDecoded(partsOf(topic, row), (decoded) => brief(row, decoded)),
+          viewer,
+        }))
     if (rows instanceof Matches)
       this.searching.run(t('records.searching'), (job) =>
         rows.search(new Reader(topic, job.signal), ranges, job.progress),
@@ -178,6 +185,13 @@ export class RecordSource extends Source {
     }
   }
 
+  /** Gives null for a record that does not match. @template T @param {(...given: Parameters<typeof brief>) => T} keep */
+  #matching(keep) {
+    const { topic, test } = this.#selection
+    return (/** @type {import('./reader.js').Row} */ row) =>
+      withDecoded(partsOf(topic, row), (decoded) => (test?.(searchable(row, decoded)) ? keep(row, decoded) : null))
+  }
+
   #empty() {
     if (this.#selection.partition === null || !sizeOf(rangesOf({ ...this.#selection, partition: null })))
       return emptyState(t('records.empty'), html`<a href="#/produce">${t('records.send')}</a>`)
@@ -204,7 +218,8 @@ export class RecordSource extends Source {
       write: async (format, { signal, progress, measured, add }) => {
         const { head, line } = FORMATS[format]
         const [ranges, missing] = [this.#ranges, this.#missing()]
-        const keep = (/** @type {import('./reader.js').Row} */ row) => (!test || test(row) ? measured(line(row)) : null)
+        const write = (/** @type {import('./reader.js').Row} */ row) => measured(line(row))
+        const keep = test ? this.#matching(write) : write
         const slices = scannerOf(new Reader(topic, signal), ranges).scan(ranges, newestFirst, keep, progress)
         let count = 0
         add([head])

@@ -12,7 +12,7 @@ import { hasUrl, visit } from '../../kit/router.js'
 import { playAddress } from '../../shell/broker.js'
 import { addressOf, destroyOpen, freeName, isInIndexedDb, known, opening, remember } from '../../state/clusters.js'
 import { greetIn } from '../../state/greeting.js'
-import { isInternalTopic } from '../../state/internal-topics.js'
+import { SCHEMAS_TOPIC, isReservedTopic } from '../../state/internal-topics.js'
 
 /** The .zip of a cluster has this file, that of a topic does not. */
 const MANIFEST = 'manifest.json'
@@ -48,7 +48,7 @@ class Keep extends View {
   }
 
   render() {
-    const topics = app.store.userTopics()
+    const topics = [...app.store.userTopics(), ...(app.store.model.topics.has(SCHEMAS_TOPIC) ? [SCHEMAS_TOPIC] : [])]
     const { running } = this.job
     const { archive, snapshot } = this
     return html`<h3>${t('share.keep')}</h3>
@@ -259,7 +259,7 @@ customElements.define('tabmq-keep', Keep)
 function inWords(error, name) {
   if (error instanceof TabmqSnapshotError) {
     const { file, place, why, detail, names } = error
-    const shown = why === 'topicsExist' ? names.filter((topic) => !isInternalTopic(topic)) : names
+    const shown = why === 'topicsExist' ? names.filter((topic) => !isReservedTopic(topic)) : names
     if (why === 'topicsExist' && !shown.length)
       return t(names.includes(JOURNAL) ? 'share.snapshot.hasQueues' : 'share.snapshot.isImporting')
     return t(`share.snapshot.${why}`, { name, file, place, detail, names: shown.join(', ') })

@@ -18,7 +18,7 @@ import { checkSetup } from '../../queues/setup-check.js'
 import { briefService, checkServices } from '../../services/check.js'
 import { KAFKA_LISTS, fromKafkaClients } from '../../services/legacy.js'
 import { BROKERS_MAX } from '../../state/clusters.js'
-import { isInternalTopic } from '../../state/internal-topics.js'
+import { isReservedTopic } from '../../state/internal-topics.js'
 import { SETUP_FILE } from '../../state/visits.js'
 
 const VERSION = 4
@@ -260,7 +260,7 @@ function oneOf(value, place, allowed) {
 /** A link must not write to the topics that the brokers and the queue server keep for themselves. @param {string} topic @param {string} place */
 function topicName(topic, place) {
   if (!topic) throw new ScenarioError('missing', place)
-  if (!/^[\w.-]{1,249}$/.test(topic) || isInternalTopic(topic)) throw new ScenarioError('wrong', place)
+  if (!/^[\w.-]{1,249}$/.test(topic) || isReservedTopic(topic)) throw new ScenarioError('wrong', place)
 }
 
 /** @param {any} value @param {string} place */

@@ -11,7 +11,7 @@ import { pack } from '../../../sdk/archive.js'
 import { download } from '../../download.js'
 import { commandsOf } from '../../commands/index.js'
 import { configOf, configsOf, isOwn, safety } from './configs.js'
-import { isInternalTopic } from '../../state/internal-topics.js'
+import { isReservedTopic } from '../../state/internal-topics.js'
 import { LISTED_MAX, coloursOf, factsOf } from './facts.js'
 import { compaction } from './compacting.js'
 import { electPreferred, morePartitions, moving, notPreferred, openMove } from './moving.js'
@@ -62,7 +62,7 @@ class Topic extends View {
     const { partitions, replication, stored, rate, underReplicated, offline } = facts
     const minIsr = Number(configOf(topic, 'min.insync.replicas') ?? 0)
     const unsafe = safety(replication, minIsr)
-    const internal = isInternalTopic(topic)
+    const internal = isReservedTopic(topic)
     const records = t(facts.compacted ? 'records.countAtMost' : 'records.count', { count: facts.records })
     const toElect = partitions.flatMap((partition, index) => (notPreferred(partition) ? [index] : []))
     const configEntries = changedConfigs(topic)

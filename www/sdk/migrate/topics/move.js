@@ -1,6 +1,6 @@
 // Moves one topic: plans its creation or checks the existing one, copies and verifies its records, and then gives it the
 // source's configs.
-import { KafkaJSNonRetriableError, NewerStateError } from '../../base/index.js'
+import { KafkaJSNonRetriableError, NewerStateError, SCHEMAS_TOPIC } from '../../base/index.js'
 import { effectiveConfigs, retentionOf } from '../../remote/index.js'
 import { noFindings } from '../findings.js'
 import { accessTo, permission } from '../permissions.js'
@@ -24,6 +24,11 @@ import {
 const DENIED = ['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED']
 const MIN_ISR = 'min.insync.replicas'
 const MESSAGE_BYTES = 'max.message.bytes'
+/** The usual advice, to delete the topic, would make the target's own records unreadable. */
+const OTHER_SCHEMAS =
+  "the target has a schema registry's records that are not known to be from this source, so the ids could collide. " +
+  "Import the schemas with their ids through that registry's API, and select the other topics with --topic. " +
+  'Delete the topic there only if no record needs its schemas'
 
 /**
  * @typedef {import('./configs.js').Configs} Configs
@@ -200,7 +205,8 @@ export class TopicMove {
     try {
       this.#copy = await copier.inspect({ topic: this.name, sourceTopicId: await source.topicId(this.name) })
       const [first, ...more] = this.#copy.conflicts
-      if (first) this.#conflict(more.length > 0 ? `${first} ${more.length + 1} partitions have conflicts.` : first)
+      if (first && this.name === SCHEMAS_TOPIC) this.#conflict(OTHER_SCHEMAS)
+      else if (first) this.#conflict(more.length > 0 ? `${first} ${more.length + 1} partitions have conflicts.` : first)
     } catch (error) {
       this.#refuseNewer(error)
     }

@@ -8,6 +8,7 @@ import { Tunnel, VERSION, queuesOver } from '../../net/index.js'
 import { endWhenAsked, flagOf, portOf, printQueueUrls, queueHint, queuePortsOf, read, refuse } from './arguments.js'
 import { ATTACH } from './flags.js'
 import { helpOf } from './help.js'
+import { roundTripHint } from './hints.js'
 import { Entrance, whyClosed } from '../ports/page/entrance.js'
 import { frames } from './frames.js'
 import { Gate } from '../ports/kafka/gate.js'
@@ -27,6 +28,8 @@ const GATES_MAX = 18
 
 /** @param {string[]} args */
 export async function run(args) {
+  if (args.some((arg) => arg.startsWith('--registry-port')))
+    refuse("--registry-port: can't be used with attach. Run npx tabmq --registry-port 8081 --ui instead", 2)
   const values = read(ATTACH.flags, 'npx tabmq attach', args)
   if (values.help) return void process.stdout.write(helpOf(ATTACH))
   const { host = '127.0.0.1', origin: origins = [] } = values
@@ -170,9 +173,7 @@ function serve(socket, host, first, queues) {
       console.error("tabmq: the queues' clients are refused: this page has an older tabmq, without queues. Update it")
     console.log(`ready
 
-${queues.urls && server ? queueHint(queues.urls) : ''}Try it with kcat, in another terminal:
-    echo hello | kcat -b ${addresses[0]?.address} -P -t greetings
-    kcat -b ${addresses[0]?.address} -C -t greetings -e`)
+${queues.urls && server ? queueHint(queues.urls) : ''}${roundTripHint(addresses[0]?.address, 'greetings')}`)
   }
 
   socket.on('close', () => {

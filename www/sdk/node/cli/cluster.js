@@ -34,10 +34,11 @@ import {
   warnOfKeptSettings,
   warnOfKeptTopics,
 } from './settings.js'
-import { kcatHint, securityHint } from './hints.js'
+import { kafkaHint, securityHint } from './hints.js'
 import { listenerLines, queueRow, rowAt, serviceLines, tableLines } from './summary.js'
 import { configNamed } from '../config/config-names.js'
 import { openControlPort } from './control/port.js'
+import { startRegistry } from './registry-port.js'
 import { snapshotToLoad } from './snapshots.js'
 import { kafkaLogins } from './control/kafka-logins.js'
 import { controlLogins } from './control/logins.js'
@@ -78,6 +79,8 @@ const queuePorts = queuePortsOf(values, 'npx tabmq', describes(wholePlan, 'stomp
 const plan = await withoutRunningServices(wholePlan, queuePorts, binding)
 const controlPort =
   'control-port' in values ? portOf(String(values['control-port']), 'control-port', 'npx tabmq') : null
+const registryPort =
+  'registry-port' in values ? portOf(String(values['registry-port']), 'registry-port', 'npx tabmq') : undefined
 
 const snapshot = load === undefined ? null : await snapshotToLoad(load, 'data-dir' in values)
 
@@ -92,8 +95,12 @@ const definitions = [
 const hasLocalGuest = keepsGuestLocal(ofFlag, flags)
 if ((values.definitions !== undefined || journal !== undefined) && !describes(plan, 'amqp'))
   queuePorts.amqpPort ??= AMQP_PORT
-if (values.origin && queuePorts.stompWsPort === undefined && !describes(plan, 'stompWs'))
-  console.warn('tabmq: --origin has no effect without --stomp-ws-port')
+if (
+  values.origin &&
+  (queuePorts.stompWsPort ?? registryPort ?? plan?.registry?.port) === undefined &&
+  !describes(plan, 'stompWs')
+)
+  console.warn('tabmq: --origin has no effect without --stomp-ws-port or --registry-port')
 const groups = portGroupsOf(plan, queuePorts, { ...binding, movesKafka: port !== undefined || listeners !== undefined })
 const decided = decidedPorts(groups, access, hasLocalGuest)
 
@@ -220,6 +227,15 @@ async function runCluster() {
   })
   warnOfQueuePorts()
   if (!rows.some(({ isOpen }) => isOpen)) refuse('no port is open for clients', 2)
+  const needsFreePort = binding.freePorts || plan?.registry?.port === controlPort
+  const registry = await startRegistry(
+    cluster,
+    plan,
+    { ...flags, port: registryPort, origins: values.origin, needsFreePort },
+    { ...ofKafka, isGuarded: Boolean(guardsKafka) },
+  )
+  const ofRegistry = { registryUrl: registry.url }
+  if (registry.url && plan?.registry) ofServices.push({ name: plan.registry.name, urls: ofRegistry })
   const kafkaRealm = guardsKafka ? { name: plan.brokers[0].name ?? 'Kafka', ...ofKafka } : []
   const control = controlAccess([kafkaRealm, access.realm ?? []].flat(), flags)
   if (controlPort !== null && control.warning) console.warn(`tabmq: ${printable(control.warning)}`)
@@ -233,7 +249,14 @@ async function runCluster() {
     controlPort === null
       ? null
       : await openControlPort(
-          controlRoutes(cluster, { addresses, urls, services: ofServices, snapshot, queues, afterReset }),
+          controlRoutes(cluster, {
+            addresses,
+            urls: { ...urls, ...ofRegistry },
+            services: ofServices,
+            snapshot,
+            queues,
+            afterReset,
+          }),
           {
             port: controlPort,
             tls: security.tls,
@@ -243,6 +266,7 @@ async function runCluster() {
   addresses?.forEach((address, at) => console.log(`broker ${at + 1} is at ${address}`))
   for (const line of addresses ? listenerLines(addresses) : []) console.log(line)
   printQueueUrls(urls)
+  if (registry.url) console.log(`the schema registry is at ${registry.url}`)
   if (controlUrl) console.log(`the control port is at ${controlUrl}`)
   if (loaded)
     console.log(`loaded ${load} (topics: ${loaded.topics}, records: ${loaded.records}, groups: ${loaded.groups})`)
@@ -250,12 +274,18 @@ async function runCluster() {
     console.log(
       `loaded the durable queues and their persistent messages${hasQueues ? '' : ' (to reach them, add --amqp-port 5672)'}`,
     )
-  const page = { host: '127.0.0.1', port: 0, command: JSON.stringify([process.cwd(), ...process.argv.slice(2)]) }
+  const page = {
+    host: '127.0.0.1',
+    port: 0,
+    command: JSON.stringify([process.cwd(), ...process.argv.slice(2)]),
+    compatibility: plan?.registry?.level,
+  }
   const pageUrl = ui && (await serveUi(Object(cluster)[QUEUE_LINK].admitPage, cluster.closed, page))
   if (pageUrl) console.log(`the page is at ${pageUrl}`)
-  for (const line of plan ? serviceLines(plan, ofServices) : []) console.log(line)
-  const kcat = kcatHint(addresses, cluster.settings?.config ?? {}, topics)
+  for (const line of plan ? serviceLines(plan, ofServices, registry.line) : []) console.log(line)
+  const tryKafka = kafkaHint(addresses, cluster.settings?.config ?? {}, topics)
   const open = rows.filter(({ isOpen }) => isOpen).map((row) => ({ ...row, users: row.login && row.login !== 'guest' }))
+  if (registry.row) rows.push(registry.row)
   if (controlUrl) rows.push(rowAt('control', controlUrl, control.realms.length > 0 && 'password'))
   if (pageUrl) rows.push(rowAt('page', pageUrl, 'token in its address'))
   if (plan || securityHint(open) || !isLoopback(host)) console.log(tableLines(rows).join('\n'))
@@ -268,7 +298,7 @@ async function runCluster() {
   const toTry = decided.some(({ options }) => options.users || options.refusesGuest || options.tls)
     ? ''
     : queueHint(urls)
-  console.log(`ready\n\n${toTry}${kcat}${securityHint(open)}Ctrl-C ends the cluster.`)
+  console.log(`ready\n\n${toTry}${tryKafka}${securityHint(open)}Ctrl-C ends the cluster.`)
 }
 
 function warnOfQueuePorts() {

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // `npx tabmq`: a cluster on this machine, or one of the other commands.
-import { refuse } from './arguments.js'
+import { printable, refuse } from './arguments.js'
+import { TOOLS } from './tools/flags.js'
 
 const [name, ...args] = process.argv.slice(2)
 if (name === 'attach') await (await import('./attach.js')).run(args)
@@ -8,6 +9,10 @@ else if (name === 'accept-loss') await (await import('./accept-loss.js')).run(ar
 else if (name === 'migrate') await (await import('./migrate.js')).run(args)
 else if (name === 'pipe') await (await import('./pipe.js')).run(args)
 else if (name === 'salvage') await (await import('./salvage.js')).run(args)
+else if (Object.hasOwn(TOOLS, name)) await (await import('./tools/run.js')).run(name, args)
 else if (name === undefined || name.startsWith('-')) await import('./cluster.js')
 else
-  refuse(`Unknown command '${name}': there are accept-loss, attach, migrate, pipe and salvage. See npx tabmq --help`, 2)
+  refuse(
+    `Unknown command '${printable(name)}': there are accept-loss, attach, consume, groups, migrate, pipe, produce, queues, salvage and topics. See npx tabmq --help`,
+    2,
+  )

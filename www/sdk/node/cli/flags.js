@@ -1,32 +1,16 @@
 // The commands and their flags. The parser, `--help` and docs/reference/cli.md all use these tables.
 // After a change, run `UPDATE_DOCS=1 node --test tests/docs/cli.test.mjs`.
+import { help, login, mechanism, repeated, single, toggle, under } from './flag-kinds.js'
+import { TOOLS } from './tools/flags.js'
 
-/** A flag without a value. @param {string} text */
-const toggle = (text) => /** @type {const} */ ({ type: 'boolean', text })
-/** @param {string} value @param {string} text */
-const single = (value, text) => /** @type {const} */ ({ type: 'string', value, text })
-/** @param {string} value @param {string} text */
-const repeated = (value, text) => /** @type {const} */ ({ type: 'string', multiple: true, value, text })
-/** Starts a group of flags in the help. @template {object} T @param {string} heading @param {T} flag */
-const under = (heading, flag) => ({ ...flag, heading })
-
-/** @param {string} text @param {string} variable */
-const login = (text, variable) =>
-  single('NAME[:PASSWORD]', `${text} If you omit the password, it is read from \`${variable}\`.`)
-
-const help = { ...toggle('Prints the help.'), short: 'h' }
 const host = single('ADDRESS', 'The address to listen on. The default, 127.0.0.1, admits only this machine.')
 const port = single(
   'PORT',
   "The first broker's port (default: 9092). The other brokers get the next ports. Use 0 for free ports.",
 )
-const mechanism = single(
-  'NAME',
-  'The SASL mechanism of that login: `plain`, `scram-sha-256` (default) or `scram-sha-512`.',
-)
 const origin = repeated(
   'URL',
-  'Accepts WebSockets from the pages of a site, such as `https://example.com`. Pages from localhost are always accepted.',
+  'Accepts requests from the pages of a site, such as `https://example.com`. Pages from localhost are always accepted.',
 )
 
 const FOR_PAGES = {
@@ -178,6 +162,7 @@ export const CLUSTER = {
     ui: toggle(
       "Serves a page that shows your app's traffic, topics and queues. It uses a token in its address instead of a login, and has no TLS.",
     ),
+    'registry-port': single('PORT', "Opens a port for the schema registry, such as 8081. It has Confluent's API."),
     'control-port': single(
       'PORT',
       'Opens an HTTP API for health checks, resets, snapshots and fault injection, on 127.0.0.1 only.',
@@ -261,7 +246,7 @@ export const CLUSTER = {
     1: 'The command failed, for example because a port is in use or its data files were deleted. With `--journal`, the queue server may have failed or been replaced.',
     2: 'A flag, a config or an input file is invalid.',
   },
-  commands: { attach: ATTACH, pipe: PIPE, migrate: MIGRATE, salvage: SALVAGE, 'accept-loss': ACCEPT_LOSS },
+  commands: { ...TOOLS, attach: ATTACH, pipe: PIPE, migrate: MIGRATE, salvage: SALVAGE, 'accept-loss': ACCEPT_LOSS },
 }
 
 /** The options that mean nothing with --journal. */
@@ -281,6 +266,7 @@ export const FOR_BROKERS = [
   'advertise',
   'insecure-ports',
   'control-port',
+  'registry-port',
   'ui',
   'load',
 ]

@@ -3,7 +3,7 @@
 /**
  * An option of `parseArgs` with its help. `value` names its argument, and `heading` starts a group of flags.
  * @typedef {{ type: 'string' | 'boolean', multiple?: boolean, short?: string, value?: string, text: string,
- *   heading?: string }} Flag
+ *   heading?: string, aliases?: string[] }} Flag
  */
 /**
  * @typedef {{ summary: string, usage: string, details: string, flags: Record<string, Flag>,
@@ -16,10 +16,11 @@ const INDENT = ' '.repeat(26)
 /** The lists of a command's help, which the manual shows as tables. @param {Command} command */
 export function sectionsOf({ flags, exits }) {
   /** @type {{ heading: string, rows: string[][] }[]} */ const sections = []
-  for (const [name, { heading, short, value, multiple, text }] of Object.entries(flags)) {
+  for (const [name, { heading, short, value, multiple, text, aliases }] of Object.entries(flags)) {
     if (heading || sections.length === 0) sections.push({ heading: heading ?? 'Options', rows: [] })
     const term = `--${name}${short ? `, -${short}` : ''}${value ? ` ${value}` : ''}`
-    sections.at(-1)?.rows.push([term, multiple ? `${text} Repeatable.` : text])
+    const notes = [multiple && 'Repeatable.', aliases && `Also spelled --${aliases.join(', --')}.`]
+    sections.at(-1)?.rows.push([term, [text, ...notes].filter(Boolean).join(' ')])
   }
   return [...sections, { heading: 'Exit codes', rows: Object.entries(exits) }]
 }
@@ -31,7 +32,7 @@ export function helpOf(command) {
   const lists = [...sectionsOf(command), { heading: 'Other commands, each with its own --help', rows: others }]
     .filter(({ rows }) => rows.length > 0)
     .map(({ heading, rows }) => [`${heading}:`, ...rows.map(rowOf)].join('\n'))
-  return `${[wrap(summary), `  ${usage}`, wrap(details), ...lists].join('\n\n')}\n`
+  return `${[wrap(summary), `  ${usage}`, ...details.split('\n').map((part) => wrap(part)), ...lists].join('\n\n')}\n`
 }
 
 /** @param {string[]} row */

@@ -57,8 +57,9 @@ export function listenerLines({ listeners = {}, protocols = {} }) {
 /**
  * @param {import('../config/plan.js').Plan} plan
  * @param {{ name: string, urls: object }[]} queuePorts the URLs that each service has got
+ * @param {string} [registryLine]
  */
-export function serviceLines({ brokers, topics, queueServices, skipped }, queuePorts) {
+export function serviceLines({ brokers, topics, queueServices, registry, skipped }, queuePorts, registryLine) {
   const kafka = brokers.flatMap(({ name, nodeId }, at) => {
     const renumbered = nodeId !== undefined && nodeId !== at + 1 ? ` (node id ${nodeId} in the file)` : ''
     return name ? `started ${name} as broker ${at + 1}${renumbered}` : []
@@ -68,11 +69,11 @@ export function serviceLines({ brokers, topics, queueServices, skipped }, queueP
     return urls.length > 0 ? `started ${name} at ${urls.join(', ')}` : []
   })
   const ports = [
-    ...brokers.map(({ name, otherPorts, registryPorts }) => ({
+    ...brokers.map(({ name, otherPorts }) => ({
       name,
-      skippedPorts: otherPorts.map((port) =>
-        pair(port, registryPorts.includes(port) ? 'tabmq has no schema registry' : 'not a listener for clients'),
-      ),
+      skippedPorts: otherPorts
+        .filter((port) => port !== registry?.port)
+        .map((port) => pair(port, 'not a listener for clients')),
     })),
     ...queueServices,
   ].flatMap(({ name, skippedPorts }) =>
@@ -83,6 +84,7 @@ export function serviceLines({ brokers, topics, queueServices, skipped }, queueP
   return [
     ...kafka,
     ...queues,
+    ...(registryLine ? [registryLine] : []),
     ...(topics.length > 0 ? [`topics from the file: ${listed(topics.map(({ topic }) => topic))}`] : []),
     ...grouped(skipped.map(({ name, why }) => pair(name, why))).map(
       ([why, names]) => `skipped ${names.join(', ')}: ${why}`,

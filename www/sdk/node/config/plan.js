@@ -14,6 +14,7 @@ import { topicsOfVariables, withCommands } from './services/kafka-topics.js'
 import { usersOfCommands } from './services/kafka-users.js'
 import { rabbitmqService } from './services/rabbitmq.js'
 import { readRedpanda, startsRedpanda } from './services/redpanda.js'
+import { registryOf } from './services/registry.js'
 import { selectServices, warnAbout } from './services/selection.js'
 import { SetupCommands } from './services/setup-commands.js'
 import { usableTopics } from './services/start-topics.js'
@@ -96,6 +97,10 @@ export function planOf(files, given, warn) {
       kafkaHasLogin: demands.some(needsLogin),
       /** True if `--user` applies to the queue server's ports. */
       queuesTakeUsers,
+      registry: registryOf(active, brokers, skipped, {
+        isExposed: given.isExposed,
+        hasOtherCluster: others.length > 0,
+      }),
       queueServices: queueServicesOf(roles, { setup, hasUsers: queuesTakeUsers, isExposed: given.isExposed, warn }),
     }
     for (const words of commands)

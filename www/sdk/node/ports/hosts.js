@@ -45,3 +45,15 @@ export const originOf = (site) =>
 /** True for a page of this machine, or of a site that was named. @param {string} origin @param {string[]} origins */
 export const admitsOrigin = (origin, origins) =>
   origins.includes(origin) || (URL.canParse(origin) && LOOPBACK.includes(new URL(origin).hostname))
+
+/**
+ * Why a port that listens on `own` refuses a request, if it does.
+ * @param {{ host?: string, origin?: string }} headers @param {string} own @param {string[]} origins
+ */
+export function objectionTo({ host = '', origin }, own, origins) {
+  const how = 'with --origin or in the option origins'
+  if (!admitsHost(host, own, origins)) return `this host name is not admitted. Name it, in the form http://NAME, ${how}`
+  // Programs that are no browsers have no origin.
+  if (origin === undefined || admitsOrigin(origin, origins)) return undefined
+  return `name this page's origin, in the form https://example.com, ${how}`
+}

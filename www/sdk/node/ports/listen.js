@@ -19,6 +19,7 @@ import { usersOfFiles, withinFile } from './kafka/listener-access.js'
 import { givenListeners, listenersRule } from './kafka/listener-option.js'
 import { Listeners, rowOf } from './kafka/listeners.js'
 import { hasLogin, hasTls } from './kafka/protocols.js'
+import { openRegistryPortInThread } from './registry/registry-thread.js'
 import { SECURITY_OPTIONS, checkSecurity } from '../security/index.js'
 
 /** @type {import('../../base/options.js').Rule<string[]>} */
@@ -29,6 +30,7 @@ const OPTIONS = {
   host: by(text, '127.0.0.1'),
   advertise: advertiseRule,
   listeners: listenersRule,
+  registryPort: whole(0, PORT_MAX),
   amqpPort: whole(0, PORT_MAX),
   managementPort: whole(0, PORT_MAX),
   stompPort: whole(0, PORT_MAX),
@@ -42,7 +44,10 @@ const OPTIONS = {
 
 /** Opens all ports, or none. @param {import('../../net/listeners.js').Door} door @param {any} given */
 export async function listen(door, given) {
-  const { port, host, advertise, listeners, origins, stompDialect, users, tls, ...forQueues } = check(given, OPTIONS)
+  const { port, host, advertise, listeners, origins, stompDialect, users, tls, registryPort, ...forQueues } = check(
+    given,
+    OPTIONS,
+  )
   const secured = checkSecurity({ users, tls })
   if (listeners && (port !== undefined || advertise !== undefined))
     throw new TabmqOptionError(
@@ -58,11 +63,12 @@ export async function listen(door, given) {
   const open = planned.listeners.filter(({ isOpen = true }) => isOpen)
 
   const hasQueues = Object.values(forQueues).some((option) => option !== undefined)
-  if (origins.length > 0 && forQueues.stompWsPort === undefined) warn('origins has no effect without stompWsPort')
+  if (origins.length > 0 && (forQueues.stompWsPort ?? registryPort) === undefined)
+    warn('origins has no effect without stompWsPort or registryPort')
   if (stompDialect && forQueues.stompPort === undefined && forQueues.stompWsPort === undefined)
     warn('stompDialect has no effect without stompPort or stompWsPort')
   // The command opens further ports itself.
-  if (!hasQueues && !command) {
+  if (!hasQueues && registryPort === undefined && !command) {
     const protocols = planned.listeners.map(({ protocol }) => protocol)
     if (users && !protocols.some(hasLogin)) warn('users has no effect without a listener that has SASL')
     if (tls && !protocols.some(hasTls)) warn('tls has no effect without a listener that has SSL')
@@ -70,18 +76,21 @@ export async function listen(door, given) {
 
   // Its thread starts while the queue server does.
   const listening = new Listeners(door, open, setting)
-  let queuePorts
+  let queuePorts, registry
   try {
     // The checked texts, since a user's object may be one that can't be sent to a thread.
     const security = { users: secured.users && Object.fromEntries(secured.users), tls: secured.tls }
     const options = { host, origins: [...origins], stompDialect, ...security, ...forQueues }
     if (hasQueues) queuePorts = await listenForQueues(door, options)
+    if (registryPort !== undefined)
+      registry = await openRegistryPortInThread(door, { host, port: registryPort, origins: [...origins], ...secured })
     const admitted = command?.usersAreFromFiles ? usersOfFiles(open, warn) : secured.users
     await listening.open(admitted)
     command?.opened?.(door, admitted ?? [])
     door.closed.throwIfAborted()
   } catch (error) {
     listening.end()
+    registry?.close()
     await queuePorts?.close()
     throw error
   }
@@ -89,6 +98,10 @@ export async function listen(door, given) {
   if (queuePorts) {
     listening.urls = queuePorts.urls
     door.closed.addEventListener('abort', queuePorts.close)
+  }
+  if (registry) {
+    listening.urls = { ...listening.urls, registryUrl: registry.url }
+    door.closed.addEventListener('abort', registry.close)
   }
   for (const listener of planned.listeners) {
     if (listener.warning) warn(listener.warning)

@@ -14,10 +14,10 @@ export class PortsThread {
   #lastCall = 0
   #isEnded = false
 
-  /** @param {string} name @param {unknown} workerData */
-  constructor(name, workerData) {
+  /** @param {string} name @param {unknown} workerData @param {string} [file] its script, if the bundle doesn't have it */
+  constructor(name, workerData, file) {
     // Without a listener for `error`: a fault in the thread is an uncaught exception of the program.
-    this.#thread = new Worker(portsText, { eval: true, name, workerData, execArgv: [] })
+    this.#thread = new Worker(file ?? portsText, { eval: !file, name, workerData, execArgv: [] })
     this.#thread.on('message', (/** @type {import('./ports-calls.js').Answer} */ answer) => {
       this.#pending.get(answer.id)?.(answer)
       this.#pending.delete(answer.id)

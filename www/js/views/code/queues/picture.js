@@ -78,6 +78,8 @@ class ProgramPicture extends View {
       .filter(({ id }) => this.#producers.has(id))
       .map(({ id, name, label }) => ({ connection: id, label: label || name }))
     return html`<tabmq-queue-picture
+        .decodes=${true}
+        .vhost=${this.isJms ? '/' : this.vhost}
         .scene=${scene}
         .producers=${producers}
         @open-message=${open}

@@ -5,6 +5,9 @@ import { chooser } from '../../../kit/chooser.js'
 import { Job } from '../../../kit/job.js'
 import { MessageBrowser } from '../browser.js'
 import { FIELDS } from '../filter.js'
+import { fileOf, hasRegistry } from '../../../state/schemas.js'
+import { fileButton } from '../../schemas/file-button.js'
+import { resendMessage } from './resend.js'
 import './message.js'
 import { QueueSource, RecentSource } from './sources.js'
 
@@ -58,6 +61,9 @@ class QueueMessages extends MessageBrowser {
       target.value = ''
       if (file) await (await import('./load.js')).load(this.#loading, this, file)
     }
+    const { vhost, jms, queue } = this
+    const scopes = [{ part: /** @type {const} */ ('body'), name: queue, vhost }]
+    const canEncode = (fileOf(scopes) || hasRegistry()) && !queue.includes('://')
     return {
       before: chooser({
         name: 'state',
@@ -71,6 +77,10 @@ class QueueMessages extends MessageBrowser {
           <label class="button message-file"
             >${t('messages.load')}<input type="file" name="messages" class="hidden" @change=${load}
           /></label>
+        </div>
+        <div class="row">
+          ${fileButton(scopes)}
+          ${canEncode ? html`<button type="button" class="quiet" data-do="send-json" @click=${() => resendMessage({ vhost, jms, queues: [queue] })}>${t('schemas.sendJson')}</button>` : ''}
         </div>
         ${this.#loading.view('load')}`,
     }

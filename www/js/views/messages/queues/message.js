@@ -9,6 +9,7 @@ import { exchangeName } from '../../picture/queues/cards.js'
 import { withoutValue } from '../../queues/common.js'
 import { Trace } from '../trace.js'
 import { factList } from '../viewer.js'
+import { queuesOf, storedBody } from '../../schemas/queue-previews.js'
 import { actionsOn } from './actions.js'
 import { readOne } from './api.js'
 import { bodyOf, isCut, plain, rowOf, textOf, typeName } from './exact.js'
@@ -150,9 +151,11 @@ class QueueMessage extends View {
     ]
     const fields = [...(ref.jms ? [] : address), ...fieldsOf(content, ref)]
     const label = [t('messages.body'), ref.jms && classOf(content)].filter(Boolean).join(' · ')
+    const own = this.#poll.value?.related.find(({ id }) => id === ref.id)
+    const queues = queuesOf(own, ref.queue)
     const resend = async () => {
       const whole = isCut(content) && place && (await readOne(ref.vhost, place.queue, ref.id).catch(() => undefined))
-      return resendMessage(ref, whole || content)
+      return resendMessage({ ...ref, queues }, whole || content)
     }
     const changed = () => {
       this.#poll.refresh()
@@ -164,7 +167,15 @@ class QueueMessage extends View {
         { name: 'resend', label: t('messages.resend'), run: resend },
         ...(place?.state === 'ready' ? actionsOn({ ...ref, queue: place.queue }, content, changed) : []),
       ],
-      parts: [{ name: 'value', label, bytes: bodyOf(content), size: content.payload_bytes }],
+      parts: [
+        {
+          name: 'value',
+          label,
+          bytes: bodyOf(content),
+          size: content.payload_bytes,
+          stored: storedBody({ ...ref, queues }, content),
+        },
+      ],
       // JMS calls properties what AMQP calls headers, and the reverse.
       facts: ref.jms
         ? [factList('properties', t('messages.properties'), headers), factList('headers', t('records.headers'), fields)]

@@ -4,8 +4,9 @@ import { toBase64 } from '../../../formats/base64.js'
 import { t } from '../../../i18n/index.js'
 import { field, needed, wholeNumber } from '../../../kit/field.js'
 import { Data, resend } from '../resend.js'
+import { storedBody } from '../../schemas/queue-previews.js'
 import { publish } from './api.js'
-import { INTEGERS, TYPES, beforeDeaths, bodyOf, editedText, plain, typeName, valueOf } from './exact.js'
+import { INTEGERS, TYPES, beforeDeaths, editedText, plain, typeName, valueOf } from './exact.js'
 import { destinationOf, diedIn, headerText, isReserved } from './jms.js'
 
 /**
@@ -61,16 +62,26 @@ export function jmsHeaders(content) {
   ]
 }
 
-/** @param {import('../open.js').QueueRef} ref @param {Content} shown */
-export function resendMessage({ vhost, jms = false }, shown) {
+/**
+ * @param {{ vhost: string, jms?: boolean, queues: string[] }} place
+ * @param {Content} [original] without it, the user writes a new message for the first queue
+ */
+export async function resendMessage(place, original) {
+  const { vhost, jms = false, queues } = place
+  /** @type {Content} */
+  const shown = original ?? {
+    exchange: '',
+    routing_key: queues[0],
+    properties: { delivery_mode: 2 },
+    headers: null,
+    payload: '',
+    payload_bytes: 0,
+  }
   // Sent as it is, a dead letter would go straight back to the dead-letter queue.
   const content = (!jms && beforeDeaths(shown)) || shown
-  const body = new Data({
-    name: 'value',
-    label: t('messages.body'),
-    bytes: bodyOf(content),
-    size: content.payload_bytes,
-  })
+  const part = { name: 'value', label: t('messages.body'), ...storedBody(place, content) }
+  const body = original ? await Data.of(part) : new Data(part)
+  if (!original) body.encoder.preferred = [`${queues[0]}-value`]
   const names = jms ? ['delivery_mode', ...Object.keys(JMS_FIELDS)] : AMQP_PROPERTIES
   const [, kind = 'queue', name = ''] = /^([\w-]+):\/\/(.*)$/s.exec(diedIn(content) || destinationOf(content)) ?? []
   /** @type {Record<string, string>} */
@@ -125,6 +136,7 @@ export function resendMessage({ vhost, jms = false }, shown) {
       : field(form, name, { label: jms ? JMS_FIELDS[name] : name, mono: true, width: 20 })
 
   return resend({
+    title: original ? undefined : t('schemas.sendJson'),
     values,
     rules: {
       ...Object.fromEntries([...names, ...(jms ? [] : ['exchange', 'key'])].map((name) => [name, ruleOf(name)])),
@@ -148,7 +160,9 @@ export function resendMessage({ vhost, jms = false }, shown) {
         </details>`,
     async send(now, own) {
       const bytes = body.bytes(now) ?? new Uint8Array()
-      const reserved = jms ? jmsHeaders(content) : []
+      /** Encoded JSON is a BytesMessage, whatever the original was. @type {Header[]} */
+      const kinds = body.encoder.hasOtherSchema ? [['x-jms-body', 'longstr', 'bytes']] : []
+      const reserved = jms ? [...jmsHeaders(content).filter(([name]) => name !== kinds[0]?.[0]), ...kinds] : []
       // A message without a body would lose the new one.
       const isBodiless = (/** @type {Header} */ [name, , kind]) =>
         name === 'x-jms-body' && bytes.length > 0 && (kind === 'none' || kind === 'no-text')

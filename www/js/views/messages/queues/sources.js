@@ -6,6 +6,9 @@ import { traffic } from '../../../queues/traffic.js'
 import { preview } from '../bytes.js'
 import { FIELD_BYTES, jsonOf } from '../columns.js'
 import { IdSource } from '../id-source.js'
+import { mayBeEncoded } from '../../schemas/decode.js'
+import { schemaTag } from '../../schemas/previews.js'
+import { queuePreview, queuesOf, storedBody } from '../../schemas/queue-previews.js'
 import { read } from './api.js'
 import { bodyOf, deathsOf, isCut, plain, rowOf } from './exact.js'
 import { clientName, outcomesOf, queueLabel, shortName } from './history.js'
@@ -31,15 +34,19 @@ const tag = (text, isBad = false) => html`<b class="tag ${isBad ? 'warn' : ''}">
 /** @param {string} text */
 const cell = (text) => html`<span title=${text}><bdi>${text}</bdi></span>`
 
-/** @param {Columns} columns @param {Content} content @param {boolean} jms @param {unknown} [tags] */
-function bodyCell(columns, content, jms, tags = '') {
+/** @param {Columns} columns @param {import('../../schemas/queue-previews.js').Place} place @param {Content} content @param {boolean} jms @param {unknown} [tags] */
+function bodyCell(columns, place, content, jms, tags = '') {
   const count = content.headers?.filter((header) => !jms || !isReserved(header)).length
   const title = t(jms ? 'messages.propertyCount' : 'records.headerCount', { count })
   // A job with attachments begins with a line of JSON.
   const end = content.properties.content_type === 'application/vnd.tabmq.job' ? bodyOf(content).indexOf(0x0a) : -1
-  const [body, size] = end < 0 ? [bodyOf(content), content.payload_bytes] : [bodyOf(content).subarray(0, end), end]
+  const decoded = mayBeEncoded(storedBody(place, content)) ? queuePreview(place, content.payload, content) : undefined
+  const [body, size] =
+    end < 0
+      ? [decoded?.bytes ?? bodyOf(content), decoded?.size ?? content.payload_bytes]
+      : [bodyOf(content).subarray(0, end), end]
   return html`<span class="body"
-    >${columns.cells(jsonOf(body, size))}${tags}${count ? html`<b class="tag" title=${title}>+${count}</b> ` : ''}<bdi
+    >${columns.cells(jsonOf(body, size))}${tags}${schemaTag(decoded)}${count ? html`<b class="tag" title=${title}>+${count}</b> ` : ''}<bdi
       >${preview(body, size)}</bdi
     ></span
   >`
@@ -111,6 +118,16 @@ export class QueueSource extends IdSource {
   }
 
   /** @param {Queued} message */
+  #placeOf({ id }) {
+    return { vhost: this.#queue.vhost, id, queues: [this.#queue.queue] }
+  }
+
+  /** @param {Queued} message */
+  partsOf(message) {
+    return { value: storedBody(this.#placeOf(message), message) }
+  }
+
+  /** @param {Queued} message */
   rowOf(message) {
     const row = rowOf(message, fieldsOf(message, { id: message.id, jms: this.#queue.jms }))
     return { ...row, texts: [...(row.texts ?? []), this.#holders.get(message.id) ?? ''] }
@@ -146,7 +163,7 @@ export class QueueSource extends IdSource {
     return html`<div class="record-row queued">
       <span class=${state} title=${text}>${text}</span>
       ${cell(jms ? (headerText(message, 'JMSXGroupID') ?? '') : plain(message.routing_key))}
-      ${bodyCell(this.columns, message, jms, tags)}
+      ${bodyCell(this.columns, this.#placeOf(message), message, jms, tags)}
     </div>`
   }
 }
@@ -198,6 +215,16 @@ export class RecentSource extends IdSource {
   }
 
   /** @param {Recorded} message */
+  #placeOf(message) {
+    return { vhost: message.vhost, id: message.id, queues: queuesOf(message, this.#scope.queue) }
+  }
+
+  /** @param {Recorded} message */
+  partsOf(message) {
+    return message.content ? { value: storedBody(this.#placeOf(message), message.content) } : {}
+  }
+
+  /** @param {Recorded} message */
   rowOf(message) {
     const { id, content, origin, steps } = message
     const row = content ? rowOf(content, fieldsOf(content, { id, jms: this.#scope.jms })) : super.rowOf(message)
@@ -243,7 +270,7 @@ export class RecentSource extends IdSource {
         html`<div class="record-row recent">
           <span>${time(message.at)}</span>${cell(this.#sender(message))}${cell(this.#target(message))}
           ${outcomeCell(outcomesOf(message, queue))}
-          ${message.content ? bodyCell(this.columns, message.content, jms) : html`<span class="none">${t('messages.noContent')}</span>`}
+          ${message.content ? bodyCell(this.columns, this.#placeOf(message), message.content, jms) : html`<span class="none">${t('messages.noContent')}</span>`}
         </div>`,
       refOf: (id) => ({ vhost: this.#messages.get(id)?.vhost ?? '/', id, jms, queue }),
       formats: { jsonl: file('jsonl'), csv: file('csv') },

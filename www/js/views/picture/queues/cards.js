@@ -20,6 +20,7 @@ export { exchangeName }
  * @property {import('./types.js').Scene} scene
  * @property {string} vhost
  * @property {import('../captions.js').Caption} caption
+ * @property {(queue: string, message: { id: number, text: string | null }) => string | null} decoded
  * @property {import('./types.js').Parts} parts
  * @property {string} selected the node of the selection
  * @property {import('./flights.js').Flights} flights
@@ -68,7 +69,7 @@ function card({ picks, selected, flights }, selection, { name, title, state = 'r
 }
 
 /** A row of messages, the oldest on the left. @param {Drawing} drawing @param {string} label @param {string} queue @param {Message[]} messages @param {Message[]} [done] the newest first; a queue has none */
-function row({ flights, vhost, scene, caption }, label, queue, messages, done) {
+function row({ flights, vhost, scene, caption, decoded }, label, queue, messages, done) {
   const past = done?.toReversed() ?? []
   const all = [...past, ...messages.slice(0, ROW_MAX)]
   const labelOf = (/** @type {string} */ name) => (isGenerated(name) ? queueLabel(scene, name) : undefined)
@@ -76,7 +77,7 @@ function row({ flights, vhost, scene, caption }, label, queue, messages, done) {
   const cell = ({ id, text, routing_key, delivered_before: isAgain, pending, group, properties }, at) => {
     const isDone = at < past.length
     const isUnderWay = flights.isUnderWay(id, queue)
-    const shown = caption(text ?? '…')
+    const shown = caption(decoded(queue, { id, text }) ?? '…')
     const title = [
       shown.field && `${shown.field}: ${shown.text}`,
       ...(properties ?? [routing_key]),

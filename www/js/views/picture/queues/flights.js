@@ -55,7 +55,12 @@ export class Flights {
     const { queue } = event
     const [node, holder] = [nodeOf('queue', queue), trip.holders.get(queue) ?? this.#holder(event.message, queue)]
     const fly = (/** @type {string[]} */ nodes, kind = '') =>
-      this.#fly(nodes, { id: event.message, text: trip.text, kind: `${this.#picture.colourOf(queue)} ${kind}`, ms })
+      this.#fly(nodes, {
+        id: event.message,
+        text: this.#picture.labelOf(queue, { id: event.message, text: trip.text }) ?? '',
+        kind: `${this.#picture.colourOf(queue)} ${kind}`,
+        ms,
+      })
     const after = (/** @type {() => unknown} */ step) => this.#step(trip, [queue], trip.steps.get(queue), step)
     trip.holders.delete(queue)
     if (event.type === 'delivered') {
@@ -99,7 +104,12 @@ export class Flights {
       }
       const drawn = queues.filter((queue) => picture.draws(queue))
       const copy = (/** @type {string} */ queue) =>
-        this.#fly(wayTo(nodeOf('queue', queue), exchanges), { id, text, kind: picture.colourOf(queue), ms: ms * 1.6 })
+        this.#fly(wayTo(nodeOf('queue', queue), exchanges), {
+          id,
+          text: picture.labelOf(queue, { id, text }) ?? '',
+          kind: picture.colourOf(queue),
+          ms: ms * 1.6,
+        })
       return Promise.all(drawn.slice(0, STEPS_MAX).map(copy))
     })
   }

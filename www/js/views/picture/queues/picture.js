@@ -15,6 +15,8 @@ import { isStill } from '../lines.js'
 import { fitMessages, keepFocus, moveAmongMessages, watchPresses } from '../messages.js'
 import { LANES, laneClass } from '../names.js'
 import { route } from '../route.js'
+import { schemas } from '../../../state/schemas.js'
+import { queuedLabel } from '../../schemas/labels.js'
 import { KEYS_MAX, consumerCard, exchangeCard, keys, producerCard, queueCard } from './cards.js'
 import { assignColours, coloursFromText, coloursToText } from './colours.js'
 import { Flights } from './flights.js'
@@ -78,6 +80,7 @@ export class QueuePicture extends View {
     /** @type {import('./types.js').Parts} */ this.parts = {}
     /** @type {Selection | null} */ this.selection = null
     this.filter = ''
+    /** False in the Lab, whose messages no server has. */ this.decodes = false
     /** Below this width, in px, the picture is one column. */ this.narrowPx = 560
     this.addEventListener('keydown', moveAmongMessages)
   }
@@ -90,6 +93,7 @@ export class QueuePicture extends View {
     addEventListener('scroll', scrolled)
     this.own(() => removeEventListener('scroll', scrolled))
     this.own(() => this.#sizes.disconnect())
+    this.own(schemas.onChange(() => this.requestUpdate()))
     this.own(route.onChange(() => this.requestUpdate()))
   }
 
@@ -139,6 +143,9 @@ export class QueuePicture extends View {
   bindingsTo(node) {
     return this.#layout.incoming.get(node) ?? []
   }
+
+  /** A message's text, decoded if it has a schema. @param {string} queue @param {{ id: number, text: string | null }} message */
+  labelOf = (queue, message) => (this.decodes ? queuedLabel(this.vhost, queue, message) : message.text)
 
   /** The text of a message that is drawn. @param {number} id */
   textOf(id) {
@@ -203,8 +210,11 @@ export class QueuePicture extends View {
     this.#layout = layoutOf(this.#drawn, this.filter, inUse)
     this.#restoreFocus = keepFocus(this)
     this.#consumers = groupBy(this.#drawn.consumers, ({ queue }) => queue)
-    const held = this.#drawn.consumers.flatMap(({ messages, done = [] }) => [...messages, ...done])
-    this.caption = captionAmong([...this.#queues.flatMap(({ messages }) => messages), ...held].map(({ text }) => text))
+    const labels = this.#queues.flatMap(({ name, messages }) => {
+      const held = this.#consumers.get(name)?.flatMap(({ messages, done = [] }) => [...messages, ...done]) ?? []
+      return [...messages, ...held].map((message) => this.labelOf(name, message))
+    })
+    this.caption = captionAmong(labels)
     // Many queues have the colours of their exchanges.
     this.#colours = this.#isLarge
       ? new Map(this.#layout.groups.flatMap(({ queues }, group) => queues.map(({ name }) => [name, group])))
@@ -230,7 +240,7 @@ export class QueuePicture extends View {
     const { state = 'running', jms } = scene
     /** @type {Drawing} */
     const drawing = {
-      ...{ scene, vhost, parts, flights, caption: this.caption, selected: this.#selected },
+      ...{ scene, vhost, parts, flights, caption: this.caption, decoded: this.labelOf, selected: this.#selected },
       picks: (detail) => () => this.dispatchEvent(new CustomEvent('pick', { detail })),
     }
     const title = (/** @type {string} */ column, /** @type {string} */ text, /** @type {unknown} */ controls) =>

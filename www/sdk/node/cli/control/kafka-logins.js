@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { credentialsOf, loggingIn } from '../../../sasl/index.js'
 import { SaslLoginHost } from '../../../tabmq.js'
 import { THIS_MACHINE } from '../../access.js'
-import { isAmong } from './logins.js'
+import { isAmong } from '../../ports/http.js'
 
 /** @typedef {import('../../../net/listeners.js').Door} Door */
 

@@ -1,20 +1,13 @@
 // Checks the logins at the control port. access.js decides whose they are.
-import { createHash, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
-import { loginOf } from '../../ports/queues/management-port.js'
+import { digest, isAmong, loginOf } from '../../ports/http.js'
 import { Refusal } from './port.js'
 
 /** The time that the brokers or the queue server get to check a login, in ms. */
 const CHECK_MS = 5000
 
-/** @typedef {{ user: string, password: string }} Login */
+/** @typedef {import('../../ports/http.js').Login} Login */
 /** Rejects if the server can't tell now. @typedef {(login: Login, signal: AbortSignal) => Promise<boolean>} Check */
-
-const digest = (/** @type {string} */ text) => createHash('sha256').update(text).digest()
-
-/** @param {[name: string, password: string, mechanism?: string][]} users @param {Login} login */
-export const isAmong = (users, { user, password }) =>
-  users.some(([name, own]) => name === user && timingSafeEqual(digest(own), digest(password)))
 
 /**
  * @param {ReturnType<typeof import('../../access.js').controlAccess>} access
@@ -40,6 +33,16 @@ export function controlLogins({ realms, openRoutes, advice }, queues) {
   }
 }
 
+/** Undefined if the server can't tell in time. @param {Check} check @param {Login} login */
+export async function verdictOf(check, login) {
+  const ended = new AbortController()
+  const timer = setTimeout(() => ended.abort(), CHECK_MS)
+  const answer = await Promise.race([check(login, ended.signal), once(ended.signal, 'abort')]).catch(() => {})
+  clearTimeout(timer)
+  ended.abort()
+  return typeof answer === 'boolean' ? answer : undefined
+}
+
 /**
  * Who has killed the brokers must be able to start them, so a server's last answer holds while it gives none.
  * @param {Check} check @returns {(login: Login, route: string) => Promise<boolean>}
@@ -50,11 +53,7 @@ function remembering(check) {
     const own = digest(`${login.user}:${login.password}`).toString('hex')
     // A POST may kill the brokers, so it is the last chance to learn that another login was revoked.
     const updates = [...new Map(route.startsWith('POST') ? admitted : []).set(own, login)].map(async ([key, one]) => {
-      const ended = new AbortController()
-      const timer = setTimeout(() => ended.abort(), CHECK_MS)
-      const answer = await Promise.race([check(one, ended.signal), once(ended.signal, 'abort')]).catch(() => {})
-      clearTimeout(timer)
-      ended.abort()
+      const answer = await verdictOf(check, one)
       if (answer === true) admitted.set(key, one)
       if (answer === false) admitted.delete(key)
     })

@@ -6,7 +6,7 @@ import { scalarOf } from './yaml.js'
 const STARTS_BROKER =
   /(kafka|zookeeper)-server-start|rabbitmq-server|redpanda start|\/docker\/(run|launch)|\/run\.sh|start-kafka|activemq (console|start)|artemis run/
 const SETTING =
-  /^(KAFKA|RABBITMQ|ACTIVEMQ|ARTEMIS)_\w+$|((server|kafka|broker)\.properties|rabbitmq[^/]*\.conf(ig)?|advanced\.config|(activemq|broker)\.xml|(redpanda|bootstrap)\.yaml)$|^\/etc\/rabbitmq/
+  /^(KAFKA|RABBITMQ|ACTIVEMQ|ARTEMIS|SCHEMA_REGISTRY(?!_URL)|KARAPACE)_\w+$|((server|kafka|broker|schema-registry)\.properties|rabbitmq[^/]*\.conf(ig)?|advanced\.config|(activemq|broker)\.xml|(redpanda|bootstrap)\.yaml)$|^\/etc\/rabbitmq/
 const SECURE_LISTENER = /(listeners|protocol[._]map)\W.{0,1000}(sasl|ssl)|^s\W.{0,100}PLAINTEXT.{0,100}(sasl_|ssl)/i
 const ASKS_FOR_LOGIN = new RegExp(
   String.raw`protocol[._]map=${UNKNOWN}|client[._]auth\W+required|enable_sasl\W+true|default_(user|pass)(?![ =:']+guest'?$)|load_definitions|definitions\.local|auth_(backends|mechanisms)|ssl_options|AuthenticationPlugin|\b(ACTIVEMQ|ARTEMIS)_\w*PASSWORD`,

@@ -2,13 +2,11 @@
 import { PORT_MAX } from '../../../base/index.js'
 import { listenersIn, listenersOfFile, needsLogin } from '../../ports/kafka/index.js'
 import { isLoopback } from '../../ports/hosts.js'
-import { flagValues } from '../compose/shell.js'
 import { byName } from './kafka-configs.js'
 
 /** @typedef {import('../config-file.js').Config} Config @typedef {import('./kafka.js').Warn} Warn */
 
 const KAFKA_PORT = 9092
-const REGISTRY_PORT = '8081'
 
 /**
  * The configs by Kafka's names, without the advertised listeners that can't be read, as after an unset variable.
@@ -38,7 +36,7 @@ export function usableConfig(configs, warn) {
  * @param {import('./kafka.js').Broker} broker
  * @param {Map<string, import('../../ports/kafka/listener-access.js').Demands>} asked by listener
  */
-export function listeningOf({ config, published, service, commands }, asked) {
+export function listeningOf({ config, published, service }, asked) {
   const listeners = listenersOfFile(config)
   const demands = new Map(asked)
   /** @param {string} name @param {(typeof listeners)[0]} listener @param {number} inside @param {number} [outside] */
@@ -75,7 +73,6 @@ export function listeningOf({ config, published, service, commands }, asked) {
   if (reachable.length > 0 && reachable.every(needsLogin))
     for (const { unmet } of [...demands.values()].filter((one) => !needsLogin(one)))
       unmet.push({ need: 'login', cause: 'the file publishes only listeners with a login', flag: '--user' })
-  const registry = flagValues(commands.flat().join(' ').split(/\s+/), '--schema-registry-addr').join()
   const all = [...listeners, ...copies]
   const withCopies = copies.length > 0 && {
     listeners: all.flatMap(({ name, port }) => (port === undefined ? [] : `${name}://:${port}`)).join(),
@@ -86,9 +83,6 @@ export function listeningOf({ config, published, service, commands }, asked) {
     protocols: listeners.map(({ protocol }) => protocol),
     published: published && ports,
     otherPorts,
-    registryPorts: (registry.match(/(?<=:)\d+/g) ?? [REGISTRY_PORT]).flatMap(
-      (port) => published?.get(Number(port)) ?? [],
-    ),
     demands,
   }
 }

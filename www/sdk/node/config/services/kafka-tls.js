@@ -3,7 +3,7 @@ import { createPrivateKey } from 'node:crypto'
 import { builtin } from '../../security/index.js'
 import { certificatesIn, pairIn, pemOfStore } from './certificates.js'
 
-/** @typedef {import('./kafka.js').Broker} Broker with the `config` of one listener */
+/** @typedef {Pick<import('./kafka.js').Broker, 'config' | 'read' | 'bytes'>} Broker with the `config` of one listener */
 
 /** Of the images of Apache and Confluent. */
 const SECRETS = '/etc/kafka/secrets'

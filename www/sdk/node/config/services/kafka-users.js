@@ -158,7 +158,7 @@ function serverSections(text, listener) {
 }
 
 /** `user_NAME="PASSWORD"`, and the user with whom brokers log in to each other. @param {string} text */
-function usersInJaas(text) {
+export function usersInJaas(text) {
   const option = new RegExp(String.raw`(?<![^\s;])([^\s=;]+)\s*=\s*(${QUOTED}|[^\s;]+)`, 'g')
   const options = [...text.matchAll(option)].map(([, name, value]) => [
     name,

@@ -17,6 +17,7 @@ import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
  * @property {import('../compose/service.js').Service} [service]
  * @property {string[]} [doubts] why it may ask for more than its configs show
  * @property {string[]} [gaps] the missing files that may have any setting
+ * @property {import('./registry.js').RegistrySettings} [registry] the one within Redpanda
  * @property {Map<number, number[]>} [published]
  */
 /** @typedef {(sentence: string) => void} Warn */

@@ -3,6 +3,7 @@ import { protocolWith } from '../../ports/kafka/index.js'
 import { flagValues } from '../compose/shell.js'
 import { listOf, mappingOf, parseYaml, scalarOf } from '../compose/yaml.js'
 import { isFolder } from '../text-files.js'
+import { placeIn } from './registry.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 
@@ -30,7 +31,8 @@ export const redpandaConfigs = (service) => readRedpanda(service, []).configs
 
 /**
  * @param {Service} service @param {Service[]} senders whose commands may turn SASL on
- * @returns {{ configs: import('../config-file.js').Config[], doubts: string[], gaps: string[] }}
+ * @returns {{ configs: import('../config-file.js').Config[], doubts: string[], gaps: string[],
+ *   registry: import('./registry.js').RegistrySettings }}
  */
 export function readRedpanda(service, senders) {
   const { commands, files, env } = service
@@ -61,12 +63,11 @@ export function readRedpanda(service, senders) {
     [...files.targets, ...words.filter((word) => files.has(word))].find(
       (path) => !files.has(usual) && name.test(path),
     ) ?? usual
-  const node = mappingOf(
-    yamlAt(
-      flagValues(words, '--config').find((path) => /\.ya?ml$/.test(path)) ??
-        pathOf(/redpanda[^/]*\.ya?ml$/, `${FOLDER}/redpanda.yaml`),
-    ).redpanda,
+  const file = yamlAt(
+    flagValues(words, '--config').find((path) => /\.ya?ml$/.test(path)) ??
+      pathOf(/redpanda[^/]*\.ya?ml$/, `${FOLDER}/redpanda.yaml`),
   )
+  const node = mappingOf(file.redpanda)
   const properties = {
     ...node,
     ...yamlAt(pathOf(/bootstrap\.ya?ml$/, `${FOLDER}/.bootstrap.yaml`)),
@@ -128,7 +129,35 @@ export function readRedpanda(service, senders) {
     ...security,
     ...Object.fromEntries(Object.entries(PROPERTIES).map(([own, name]) => [name, scalarOf(properties[own])])),
   }
-  return { configs: Object.entries(configs).filter(([, value]) => value), doubts, gaps }
+  const own = registryIn(mappingOf(file.schema_registry), words, `${script} ${JSON.stringify(properties)}`)
+  const registry = { ...own, doubts: [...own.doubts, ...doubts], gaps }
+  return { configs: Object.entries(configs).filter(([, value]) => value), doubts, gaps, registry }
+}
+
+/**
+ * What one of its listeners asks for counts for all.
+ * @param {Record<string, unknown>} section of redpanda.yaml @param {string[]} words of its commands
+ * @param {string} text all other settings @returns {import('./registry.js').RegistrySettings}
+ */
+function registryIn(section, words, text) {
+  const entries = listOf(section.schema_registry_api).map(mappingOf)
+  const tls = listOf(section.schema_registry_api_tls)
+    .map(mappingOf)
+    .filter(({ enabled }) => isOn(enabled))
+  const addresses =
+    flagValues(words, '--schema-registry-addr').join() ||
+    entries.map(({ address, port }) => `${address}:${port}`).join()
+  const hasTlsFlag = /schema_registry_api_tls/i.test(text)
+  const isRestricted =
+    hasTlsFlag ||
+    tls.some((one) => isOn(one.require_client_auth)) ||
+    /schema_registry_enable_authorization\W+true|http_authentication\W+OIDC/i.test(text)
+  return {
+    listeners: addresses.split(',').map((url) => ({ ...placeIn(url), hasTls: hasTlsFlag || tls.length > 0 })),
+    stores: { 'ssl.keystore.location': scalarOf(tls[0]?.key_file), chain: scalarOf(tls[0]?.cert_file) },
+    doubts: isRestricted ? ['it may rely on ACLs, OIDC or client certificates'] : [],
+    usesKafkaUsers: /http_basic/i.test(text + JSON.stringify(entries)),
+  }
 }
 
 /** @param {unknown} value of YAML */

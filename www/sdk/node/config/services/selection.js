@@ -50,7 +50,7 @@ export function selectServices(services, profiles, warn) {
   for (const service of services) {
     const reason = REASONS[roles.get(service) ?? 'other']
     const isRegistry = REGISTRY.test([service.name, ...service.images].join(' '))
-    if (reason) skipped.set(service, isRegistry ? 'tabmq has no schema registry' : reason)
+    if (reason) skipped.set(service, isRegistry ? "for tabmq's own schema registry, use --registry-port" : reason)
     else if (service.replicas === 0) skipped.set(service, 'it has no replicas')
     else if (!isActive(service)) skipped.set(service, `only with --compose-profile ${service.profiles[0]}`)
     else if (service.errors.length > 0) throw new Error(`${service.name}: ${service.errors[0]}`)

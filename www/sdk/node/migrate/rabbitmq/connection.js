@@ -36,13 +36,13 @@ export class Connection {
    * Resolves with undefined if the virtual host is missing, or the user has no access to it.
    * @param {import('./address.js').Address} address @param {string} vhost @param {Watchers} watchers
    */
-  static async open(address, vhost, watchers) {
+  static async open(address, vhost, watchers, name = 'tabmq migrate') {
     const { isSecure, host, port, username, password, heartbeat, tls } = address
     const url = { protocol: isSecure ? 'amqps' : 'amqp', hostname: host, port, username, password, heartbeat }
     const opening = new AbortController()
     const giveUp = () => opening.abort()
     const id = randomUUID()
-    const clientProperties = { connection_name: 'tabmq migrate', tabmq_connection: id }
+    const clientProperties = { connection_name: name, tabmq_connection: id }
     const options = { noDelay: true, signal: opening.signal, clientProperties }
     watchers.signal.throwIfAborted()
     watchers.signal.addEventListener('abort', giveUp)

@@ -24,7 +24,7 @@ export class Listeners {
   #gates
   /** @type {{ listener: Listener, ports: Listening }[]} */ #all
 
-  /** Of the queue server's ports. @type {Listening['urls']} */ urls = {}
+  /** Of the other ports. @type {Listening['urls'] & { registryUrl?: string }} */ urls = {}
 
   /**
    * Starts the thread of the ports, which `end` ends.

@@ -14,8 +14,8 @@ import { packageFolder } from './site.js'
 
 const WEBSOCKET_OPEN = /** @type {const} */ (1)
 
-/** @param {PageSocket} socket @param {Admit} admit @param {string} [restartKey] see restarts.js */
-export function servePage(socket, admit, restartKey) {
+/** @param {PageSocket} socket @param {Admit} admit @param {{ restartKey?: string, compatibility?: string }} [hello] see ui.js */
+export function servePage(socket, admit, hello) {
   const id = randomUUID()
   /** @type {FarPort | null} */ let port = null
   const tunnel = new Tunnel(socket, (message) => {
@@ -26,7 +26,7 @@ export function servePage(socket, admit, restartKey) {
     admit(id, /** @type {MessagePort} */ (/** @type {unknown} */ (port)), gone)
   })
   socket.on('close', () => tunnel.ended())
-  tunnel.say({ version: VERSION, tab: id, restartKey })
+  tunnel.say({ version: VERSION, tab: id, ...hello })
 }
 
 /**

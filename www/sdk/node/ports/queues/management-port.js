@@ -6,25 +6,13 @@ import { once } from 'node:events'
 import { availableParallelism, totalmem } from 'node:os'
 import { bind } from '../bind.js'
 import { isLocalName, nameIn } from '../hosts.js'
+import { bodyOf, limitedServer, loginOf } from '../http.js'
 import { Inspector, plainText } from '../page/inspector.js'
 import { jsonText } from '../../config/json-text.js'
 import { builtin } from '../../security/builtin.js'
 
 /** The only address that the port has. */
 export const MANAGEMENT_HOST = '127.0.0.1'
-/** The largest body of a request, in bytes: RabbitMQ's default. */
-const BODY_BYTES_MAX = 10_000_000
-/** The most connections at the same time. */
-const CONNECTIONS_MAX = 1000
-/** In ms: for the head of a request, for all of it, between two checks of these, and for an unused connection. */
-const TIMEOUTS = {
-  headersTimeout: 10000,
-  requestTimeout: 30000,
-  connectionsCheckingInterval: 1000,
-  keepAliveTimeout: 60000,
-}
-/** A connection that neither sends nor takes a byte for this time is closed, in ms. */
-const SILENCE_MS = 120000
 
 const API_POINTER =
   'This is the RabbitMQ-compatible management API of tabmq. Begin with /api/overview. Unless you have set users, log in as guest with the password guest.'
@@ -57,10 +45,8 @@ export class ManagementPort {
     this.#listeners = listeners
     this.#inspector = inspector && new Inspector(inspector, (header) => this.#isAdministrator(header))
     this.#scheme = security.scheme('http')
-    const options = { ...TIMEOUTS, IncomingMessage: upgradingToWebSockets() }
-    this.#server = security.createHttpServer(options, (request, response) => this.#serve(request, response))
-    this.#server.maxConnections = CONNECTIONS_MAX
-    this.#server.timeout = SILENCE_MS
+    const options = { IncomingMessage: upgradingToWebSockets() }
+    this.#server = limitedServer(security, options, (request, response) => this.#serve(request, response))
     this.#server.on('upgrade', (request, socket, head) => {
       // `close` follows.
       socket.on('error', () => {})
@@ -186,13 +172,6 @@ function upgradingToWebSockets() {
 /** @param {number} status @param {string} error @param {string} reason @returns {Answer} */
 const refusal = (status, error, reason) => ({ status, body: JSON.stringify({ error, reason }) })
 
-/** The user and password of basic authentication; null without them. @param {string} header */
-export function loginOf(header) {
-  const [, encoded = ''] = /^basic +(\S+)$/i.exec(header) ?? []
-  const [, user, password] = /^([^:]*):(.*)$/s.exec(Buffer.from(encoded, 'base64').toString()) ?? []
-  return user === undefined ? null : { user, password }
-}
-
 /** Puts them first, so that they win over the client's. @param {string} url @param {Record<string, unknown>} parameters */
 function withParameters(url, parameters) {
   const [, path, query] = /^([^?]*)\??(.*)$/s.exec(url) ?? []
@@ -207,23 +186,4 @@ async function fileOf(body, type = '') {
   const file = (await form.catch(() => null))?.get('file')
   if (!file) throw new Error("The body must be a form with the field 'file'")
   return Buffer.from(typeof file === 'string' ? new TextEncoder().encode(file).buffer : await file.arrayBuffer())
-}
-
-/**
- * Rejects as soon as the body is too large. Its rest is read and dropped, so that the client gets the answer.
- * @param {import('node:http').IncomingMessage} request @returns {Promise<Buffer>}
- */
-function bodyOf(request) {
-  return new Promise((resolve, reject) => {
-    /** @type {Buffer[]} */ const chunks = []
-    let length = 0
-    request.on('data', (/** @type {Buffer} */ chunk) => {
-      length += chunk.length
-      if (length <= BODY_BYTES_MAX) return void chunks.push(chunk)
-      chunks.length = 0
-      reject(new Error('Exceeded HTTP request body size limit'))
-    })
-    request.on('end', () => resolve(Buffer.concat(chunks)))
-    request.on('error', reject)
-  })
 }

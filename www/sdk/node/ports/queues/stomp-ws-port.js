@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { Duplex } from 'node:stream'
 import { bind } from '../bind.js'
 import { CONNECTIONS_MAX, LAST_LINGER_MS, TCP, join, nameOf } from './client-port.js'
-import { admitsHost, admitsOrigin, originOf } from '../hosts.js'
+import { objectionTo, originOf } from '../hosts.js'
 import { webSocketServer } from '../../platform.js'
 import { StompFrames } from './stomp-frames.js'
 
@@ -73,13 +73,8 @@ export class StompWsPort {
 
   /** @param {import('node:http').IncomingMessage} request @param {string} host */
   #objection({ headers }, host) {
-    const status = '403 Forbidden'
-    if (!admitsHost(headers.host ?? '', host, this.#origins))
-      return { status, reason: 'this host name is not admitted' }
-    // Programs that are no browsers have no origin.
-    if (headers.origin === undefined || admitsOrigin(headers.origin, this.#origins)) return null
-    const reason = "name this page's origin, in the form https://example.com, with --origin or in the option origins"
-    return { status, reason }
+    const reason = objectionTo(headers, host, this.#origins)
+    return reason ? { status: '403 Forbidden', reason } : null
   }
 
   /** ActiveMQ takes any path, and RabbitMQ only one. @param {import('node:http').IncomingMessage} request */

@@ -1,0 +1,88 @@
+//! The API's answers and errors.
+
+use serde::Serialize;
+use serde_json::json;
+
+use crate::record::Record;
+
+pub type Outcome<T = Answer> = Result<T, Refusal>;
+
+pub struct Answer {
+    pub status: u32,
+    pub body: String,
+    /// What must be stored before the answer is sent.
+    pub records: Vec<Record>,
+}
+
+impl Answer {
+    pub fn text(body: String) -> Self {
+        Self { status: 200, body, records: Vec::new() }
+    }
+
+    pub fn json(body: impl Serialize) -> Self {
+        Self::text(to_json(&body))
+    }
+
+    pub fn storing(self, records: Vec<Record>) -> Self {
+        Self { records, ..self }
+    }
+}
+
+pub fn to_json(value: &impl Serialize) -> String {
+    // Only a map whose keys are not strings fails, and the registry has none.
+    serde_json::to_string(value).expect("keys are strings")
+}
+
+/// Confluent's error codes. The first three digits are the HTTP status.
+#[derive(Clone, Copy)]
+pub enum Code {
+    BadRequest = 400,
+    NoRoute = 404,
+    TooLarge = 413,
+    Unsupported = 422,
+    NoSubject = 40401,
+    NoVersion = 40402,
+    NoSchema = 40403,
+    SubjectSoftDeleted = 40404,
+    SubjectNotSoftDeleted = 40405,
+    VersionSoftDeleted = 40406,
+    VersionNotSoftDeleted = 40407,
+    NoConfig = 40408,
+    NoMode = 40409,
+    Incompatible = 40901,
+    InvalidSchema = 42201,
+    InvalidVersion = 42202,
+    InvalidLevel = 42203,
+    InvalidMode = 42204,
+    NotPermitted = 42205,
+    Referenced = 42206,
+    InvalidSubject = 42208,
+    Store = 50001,
+}
+
+impl Code {
+    pub fn because(self, message: impl Into<String>) -> Refusal {
+        Refusal { code: self, message: message.into() }
+    }
+}
+
+pub struct Refusal {
+    code: Code,
+    pub message: String,
+}
+
+pub fn unsupported(what: &str) -> Refusal {
+    Code::Unsupported.because(format!("tabmq's schema registry does not support {what}."))
+}
+
+pub fn invalid_schema(reason: String) -> Refusal {
+    Code::InvalidSchema.because(format!("Invalid schema: {reason}"))
+}
+
+impl From<Refusal> for Answer {
+    fn from(Refusal { code, message }: Refusal) -> Self {
+        let code = code as u32;
+        let status = if code < 1000 { code } else { code / 100 };
+        Self { status, ..Self::json(json!({ "error_code": code, "message": message })) }
+    }
+}

@@ -1,0 +1,93 @@
+//! A value for a user to fill in. It is written in binary and decoded, so it looks like any other record.
+
+use super::Schema;
+use super::decode::decode;
+use super::encode::Encoder;
+use super::types::{Id, Type};
+use crate::format::DEPTH_MAX;
+
+/// After this many values, what is optional stays empty.
+const DETAILED_VALUES_MAX: usize = 500;
+
+pub fn example(schema: &Schema) -> Option<String> {
+    let mut example = Example { encoder: Encoder::new(&schema.types, 0), open: Vec::new(), values: 0 };
+    example.value(schema.root)?;
+    decode(schema, &example.encoder.out).ok()
+}
+
+struct Example<'a> {
+    encoder: Encoder<'a>,
+    /// The types around the current one.
+    open: Vec<Id>,
+    values: usize,
+}
+
+impl Example<'_> {
+    /// Fails for a type inside itself.
+    fn value(&mut self, id: Id) -> Option<()> {
+        self.encoder.spend(256).ok()?;
+        if self.open.contains(&id) || self.open.len() > DEPTH_MAX {
+            return None;
+        }
+        self.values += 1;
+        self.open.push(id);
+        let result = self.write(&self.encoder.types[id]);
+        self.open.pop();
+        result
+    }
+
+    fn write(&mut self, of: &Type) -> Option<()> {
+        let is_detailed = self.values < DETAILED_VALUES_MAX;
+        let zeros = match of {
+            Type::Null => 0,
+            Type::Float => 4,
+            Type::Double => 8,
+            Type::Fixed { size, .. } => *size,
+            Type::Bytes(Some(_)) => {
+                self.encoder.long(1);
+                1
+            }
+            Type::Array(id) | Type::Map(id) if is_detailed => {
+                self.attempt(|this| {
+                    this.encoder.long(1);
+                    if matches!(of, Type::Map(_)) {
+                        this.encoder.sized(b"key");
+                    }
+                    this.value(*id)
+                });
+                1
+            }
+            Type::Record { fields, .. } => {
+                return fields.iter().try_for_each(|field| {
+                    self.attempt(|this| this.encoder.default_of(field, this.open.len()).ok())
+                        .or_else(|| self.value(field.id))
+                });
+            }
+            Type::Union(union) => {
+                let null = union.by_label.get("null").copied();
+                let count = if is_detailed || null.is_none() { union.branches.len() } else { 0 };
+                return (0..count).filter(|&position| Some(position) != null).chain(null).find_map(
+                    |position| {
+                        self.attempt(|this| {
+                            this.encoder.long(position as i64);
+                            this.value(union.branches[position])
+                        })
+                    },
+                );
+            }
+            _ => 1,
+        };
+        self.encoder.spend(zeros).ok()?;
+        self.encoder.out.extend(std::iter::repeat_n(0, zeros));
+        Some(())
+    }
+
+    fn attempt(&mut self, write: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
+        let start = self.encoder.out.len();
+        let result = write(self);
+        if result.is_none() {
+            self.encoder.out.truncate(start);
+        }
+        result
+    }
+}

@@ -1,0 +1,165 @@
+//! The requests that read schemas, subjects and versions.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use apache_avro::Uuid;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::answer::{Answer, Code, Outcome, invalid_schema, to_json, unsupported};
+use crate::record::{Reference, Stored};
+use crate::references;
+use crate::request::{Request, version_number};
+use crate::schema::{AVRO, PROTOBUF};
+use crate::state::{By, State, Version};
+
+/// A schema as the API shows it.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Shown<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    subject: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<i32>,
+    id: i32,
+    guid: Uuid,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    schema_type: Option<&'a str>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    references: &'a [Reference],
+    // Clients must see a contract that another registry stored: it may tell them to encrypt a field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    metadata: Option<&'a Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rule_set: Option<&'a Value>,
+    schema: Cow<'a, str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    deleted: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max_id: Option<i32>,
+}
+
+impl<'a> Shown<'a> {
+    fn of(state: &State, request: &Request, version: &'a Version) -> Outcome<Self> {
+        let stored = version.read()?;
+        let parsed = match (request.text("format"), stored.kind()) {
+            ("serialized", PROTOBUF) => Some(references::parse(state, stored).map_err(invalid_schema)?),
+            ("resolved", AVRO) if !stored.references().is_empty() => {
+                return Err(unsupported("format=resolved"));
+            }
+            _ => None,
+        };
+        let serialized = parsed.and_then(|parsed| Some(parsed.protobuf()?.serialized()));
+        Ok(Self {
+            subject: Some(&stored.subject),
+            version: Some(stored.version),
+            id: stored.id,
+            guid: version.guid,
+            schema_type: Some(stored.kind()).filter(|kind| *kind != AVRO),
+            references: stored.references(),
+            metadata: stored.others.get("metadata"),
+            rule_set: stored.others.get("ruleSet"),
+            schema: serialized.map_or(Cow::Borrowed(stored.schema.as_str()), Cow::Owned),
+            deleted: !version.is_live(),
+            max_id: request.flag("fetchMaxId").then(|| state.highest_id()),
+        })
+    }
+}
+
+pub fn latest<'a>(state: &'a State, subject: &str, with_deleted: bool) -> Outcome<&'a Version> {
+    state
+        .latest(subject, with_deleted)
+        .ok_or_else(|| Code::NoSubject.because(format!("Subject '{subject}' not found.")))
+}
+
+pub fn version<'a>(
+    state: &'a State,
+    subject: &str,
+    number: &str,
+    with_deleted: bool,
+) -> Outcome<&'a Version> {
+    let number = version_number(number)?;
+    latest(state, subject, with_deleted)?;
+    let found = state.version(subject, number, with_deleted);
+    found.ok_or_else(|| Code::NoVersion.because(format!("Version {number} not found.")))
+}
+
+/// A version that holds the schema, and a readable one if there is any.
+pub fn schema<'a>(state: &'a State, name: &str, by: Option<By>) -> Outcome<&'a Version> {
+    by.and_then(|by| {
+        state.find(by.clone()).rfind(|found| found.is_readable).or_else(|| state.find(by).next())
+    })
+    .ok_or_else(|| Code::NoSchema.because(format!("Schema {name} not found")))
+}
+
+pub fn show_version(state: &State, request: &Request, version: &Version) -> Outcome {
+    Shown::of(state, request, version).map(Answer::json)
+}
+
+pub fn show_schema(state: &State, request: &Request, version: &Version) -> Outcome {
+    let shown = Shown { subject: None, version: None, deleted: false, ..Shown::of(state, request, version)? };
+    if shown.max_id.is_some() || matches!(shown.schema, Cow::Owned(_)) {
+        return Ok(Answer::json(shown));
+    }
+    Ok(Answer::text(String::from(&**version.shown.get_or_init(|| to_json(&shown).into()))))
+}
+
+pub fn show_text(state: &State, request: &Request, version: &Version) -> Outcome {
+    Ok(Answer::text(Shown::of(state, request, version)?.schema.into()))
+}
+
+pub fn schemas(state: &State, request: &Request) -> Outcome {
+    let (with_deleted, latest_only) = (request.flag("deleted"), request.flag("latestOnly"));
+    let versions = state.subjects(request.subject_prefix()?).flat_map(|subject| {
+        let mut versions = state.versions(subject, with_deleted);
+        let latest = versions.next_back();
+        versions.take_while(|_| !latest_only).chain(latest)
+    });
+    let page = request.page(versions.filter(|version| version.is_readable))?;
+    page.iter()
+        .map(|version| Shown::of(state, request, version))
+        .collect::<Outcome<Vec<_>>>()
+        .map(Answer::json)
+}
+
+pub fn subjects(state: &State, request: &Request) -> Outcome {
+    let all = state.subjects(request.subject_prefix()?);
+    request
+        .page(all.filter(|subject| is_listed(request, state.latest(subject, false).is_some())))
+        .map(Answer::json)
+}
+
+pub fn versions(state: &State, request: &Request, subject: &str) -> Outcome {
+    latest(state, subject, is_listed(request, false))?;
+    let listed = state.versions(subject, true).filter(|version| is_listed(request, version.is_live()));
+    let sign =
+        |version: &Version| if request.flag("deletedAsNegative") && !version.is_live() { -1 } else { 1 };
+    request.page(listed.map(|version| sign(version) * version.stored.version)).map(Answer::json)
+}
+
+pub fn subjects_of(state: &State, request: &Request, schema: &Version) -> Outcome {
+    let mut seen = BTreeSet::new();
+    let subjects = listed(state, request, By::Id(schema.stored.id)).map(|stored| stored.subject.as_str());
+    request.page(subjects.filter(|subject| seen.insert(*subject))).map(Answer::json)
+}
+
+pub fn versions_of(state: &State, request: &Request, schema: &Version) -> Outcome {
+    let uses = listed(state, request, By::Id(schema.stored.id));
+    request
+        .page(uses.map(|stored| json!({ "subject": stored.subject, "version": stored.version })))
+        .map(Answer::json)
+}
+
+pub fn referrers(state: &State, request: &Request, to: &Version) -> Outcome {
+    let referrers = listed(state, request, By::Reference(to.stored.subject.clone(), to.stored.version));
+    request.page(referrers.map(|stored| stored.id).collect::<BTreeSet<_>>().into_iter()).map(Answer::json)
+}
+
+fn listed<'a>(state: &'a State, request: &Request, by: By) -> impl Iterator<Item = &'a Stored> {
+    state.find(by).filter(|version| is_listed(request, version.is_live())).map(|version| &version.stored)
+}
+
+fn is_listed(request: &Request, is_live: bool) -> bool {
+    if request.flag("deletedOnly") { !is_live } else { is_live || request.flag("deleted") }
+}

@@ -1,0 +1,275 @@
+//! Refuses the files on which protox or prost-reflect would panic, overflow the stack, or need quadratic time or memory.
+
+use std::collections::BTreeSet;
+
+use prost_reflect::prost_types::field_descriptor_proto::{Label, Type};
+use prost_reflect::prost_types::{
+    DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorProto, UninterpretedOption,
+};
+use prost_reflect::{DescriptorPool, Kind, MessageDescriptor};
+
+use super::Result;
+use super::wire::Budget;
+use crate::format::SCHEMA_BYTES_MAX;
+
+/// Of a schema and its imports together.
+const DECLARATIONS_MAX: usize = 30_000;
+/// Twice this, for an option's name and its value, stays within the 100 levels that prost decodes.
+const NESTING_MAX: usize = 40;
+/// Of a full name or a default value, which are copied for each use.
+const NAME_BYTES_MAX: usize = 512;
+const RANGES_MAX: usize = 1000;
+const EDITIONS: &str = "Protobuf editions are not supported. Use the syntax proto2 or proto3.";
+
+#[derive(Default)]
+pub struct Check {
+    declarations: usize,
+    option_bytes: usize,
+    /// By the last part of the extended message's name, which is not resolved yet.
+    extensions: BTreeSet<(String, i32)>,
+}
+
+macro_rules! options {
+    ($of:expr) => {
+        $of.options.iter_mut().flat_map(|it| &mut it.uninterpreted_option)
+    };
+}
+
+type Options<'a> = Vec<&'a mut UninterpretedOption>;
+
+impl Check {
+    /// Measures a text before it is parsed.
+    pub fn text(&mut self, text: &str) -> Result<()> {
+        let mut rest = text.as_bytes();
+        let mut depth = 0;
+        // Of the current statement.
+        let (mut keyword, mut length) = (None, 0);
+        while !rest.is_empty() {
+            let token;
+            (token, rest) = rest.split_at(token_length(rest).min(rest.len()));
+            if matches!(token, [..=b' ' | 0x80..] | [b'#', ..] | [b'/', _, ..]) {
+                continue;
+            }
+            length += token.len();
+            // protox copies the target of `extend` for each field, and the options of `extensions` for each range.
+            match (*keyword.get_or_insert(token), token) {
+                (b"edition", b"=") if depth == 0 => return Err(EDITIONS.into()),
+                (b"extend", b"{") => short(length)?,
+                (b"extensions", b"[") => return Err("Options of extension ranges are not supported.".into()),
+                _ => {}
+            }
+            match token {
+                b"{" | b"<" => depth += 1,
+                b"}" | b">" => depth = depth.max(1) - 1,
+                _ => {}
+            }
+            if b"{<[;,:".contains(&token[0]) {
+                self.count(depth)?;
+            }
+            if b"{};:<".contains(&token[0]) {
+                (keyword, length) = (None, 0);
+            }
+        }
+        Ok(())
+    }
+
+    /// Measures a part of a descriptor before it is decoded.
+    pub fn descriptor(&mut self, part: &MessageDescriptor, bytes: &[u8], depth: usize) -> Result<()> {
+        self.count(depth)?;
+        if matches!(part.name(), "UninterpretedOption" | "ExtensionRangeOptions") && !bytes.is_empty() {
+            return Err(format!("A descriptor with {} is not supported.", part.name()));
+        }
+        let entries = Budget::default().entries(&[bytes]);
+        for entry in entries.map_err(|error| format!("The descriptor is invalid: {error}."))? {
+            if let Some(Kind::Message(inner)) = part.get_field(entry.number).map(|it| it.kind()) {
+                self.descriptor(&inner, entry.value, depth + 1)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks a file before it is linked with its imports in `pool`, and adapts the text that Java's client prints.
+    pub fn file(&mut self, file: &mut FileDescriptorProto, pool: &DescriptorPool) -> Result<()> {
+        if !matches!(file.syntax.as_deref(), None | Some("proto2" | "proto3")) {
+            return Err(EDITIONS.into());
+        }
+        short(file.name().len())?;
+        let scope =
+            file.package().split_terminator('.').try_fold(String::new(), |scope, part| name(&scope, part))?;
+        let mut options: Options = options!(file).collect();
+        for service in &mut file.service {
+            let scope = name(&scope, service.name())?;
+            options.extend(options!(service));
+            for method in &mut service.method {
+                name(&scope, method.name())?;
+                options.extend(options!(method));
+            }
+        }
+        self.messages(&scope, &mut file.message_type, &mut options)?;
+        self.fields(&scope, &mut file.extension, &mut options)?;
+        enums(&scope, &mut file.enum_type, &mut options)?;
+        for option in options {
+            self.option_bytes += option.aggregate_value().len();
+            if option.name.len() > NESTING_MAX || self.option_bytes > 4 * SCHEMA_BYTES_MAX {
+                return Err("An option is too large or nested too deeply.".into());
+            }
+            // Java's client omits the first dot, although `io.confluent` hides `confluent.field_meta`.
+            for part in option.name.iter_mut().map(|it| &mut it.name_part) {
+                if part.find('.') > Some(0) && pool.get_extension_by_name(part).is_some() {
+                    part.insert(0, '.');
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn messages<'a>(
+        &mut self,
+        scope: &str,
+        all: &'a mut [DescriptorProto],
+        options: &mut Options<'a>,
+    ) -> Result<()> {
+        for message in all {
+            let scope = name(scope, message.name())?;
+            if scope.ends_with("Options") && DescriptorPool::global().get_message_by_name(&scope).is_some() {
+                return Err(format!("Only descriptor.proto may declare {scope}."));
+            }
+            map_entry(message)?;
+            let reserved = message.reserved_range.iter().map(|it| (it.start(), it.end()));
+            let all = reserved.chain(message.extension_range.iter().map(|it| (it.start(), it.end())));
+            ranges(&scope, all.map(|(start, end)| (start, end.saturating_sub(1))).collect())?;
+            options.extend(options!(message));
+            for oneof in &mut message.oneof_decl {
+                name(&scope, oneof.name())?;
+                options.extend(options!(oneof));
+            }
+            self.fields(&scope, &mut message.field, options)?;
+            self.fields(&scope, &mut message.extension, options)?;
+            self.messages(&scope, &mut message.nested_type, options)?;
+            enums(&scope, &mut message.enum_type, options)?;
+        }
+        Ok(())
+    }
+
+    fn fields<'a>(
+        &mut self,
+        scope: &str,
+        all: &'a mut [FieldDescriptorProto],
+        options: &mut Options<'a>,
+    ) -> Result<()> {
+        for field in all {
+            let name = name(scope, field.name())?;
+            short(field.json_name().len().max(field.default_value().len()))?;
+            if field.r#type() == Type::Bytes && !field.default_value().is_ascii() {
+                return Err(format!("The default value of {name} is not escaped."));
+            }
+            if let Some(target) = field.extendee.as_ref().and_then(|it| it.rsplit('.').next())
+                && !self.extensions.insert((target.into(), field.number()))
+            {
+                return Err(format!("Two extensions of {target} have the number {}.", field.number()));
+            }
+            options.extend(options!(field));
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, depth: usize) -> Result<()> {
+        self.declarations += 1;
+        if depth > NESTING_MAX {
+            Err("The schema is nested too deeply.".into())
+        } else if self.declarations > DECLARATIONS_MAX {
+            Err(format!(
+                "The schema and its imports have more than {DECLARATIONS_MAX} declarations and options."
+            ))
+        } else {
+            Ok(())
+        }
+    }
+}
+
+/// Of the comment, string, word or other byte that a text begins with. It may exceed the text.
+fn token_length(text: &[u8]) -> usize {
+    match text {
+        [b'#', ..] | [b'/', b'/', ..] => text.iter().take_while(|it| **it != b'\n').count(),
+        [b'/', b'*', rest @ ..] => rest.windows(2).take_while(|it| it != b"*/").count() + 4,
+        [quote @ (b'"' | b'\''), ..] => {
+            let mut end = 1;
+            while text.get(end).is_some_and(|it| it != quote && *it != b'\n') {
+                end += if text[end] == b'\\' { 2 } else { 1 };
+            }
+            end + 1
+        }
+        _ => text.iter().take_while(|it| is_word(**it)).count().max(1),
+    }
+}
+
+fn is_word(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || byte == b'_'
+}
+
+fn enums<'a>(scope: &str, all: &'a mut [EnumDescriptorProto], options: &mut Options<'a>) -> Result<()> {
+    for each in all {
+        ranges(
+            &name(scope, each.name())?,
+            each.reserved_range.iter().map(|it| (it.start(), it.end())).collect(),
+        )?;
+        options.extend(options!(each));
+        for value in &mut each.value {
+            name(scope, value.name())?;
+            options.extend(options!(value));
+        }
+    }
+    Ok(())
+}
+
+/// Java's client spells out the messages behind maps, with the option `map_entry`. prost-reflect trusts their shape.
+fn map_entry(message: &mut DescriptorProto) -> Result<()> {
+    let Some(options) = &mut message.options else { return Ok(()) };
+    let marks = |it: &UninterpretedOption| {
+        matches!(&it.name[..], [part] if part.name_part == "map_entry" && !part.is_extension)
+            && it.identifier_value() == "true"
+    };
+    if let Some(index) = options.uninterpreted_option.iter().position(marks) {
+        options.uninterpreted_option.remove(index);
+        options.map_entry = Some(true);
+    }
+    let is_plain = |it: &FieldDescriptorProto, name, number| {
+        (it.name(), it.number(), it.label()) == (name, number, Label::Optional) && it.r#type() != Type::Group
+    };
+    let is_key = |it: &FieldDescriptorProto| {
+        it.type_name().is_empty() && !matches!(it.r#type(), Type::Double | Type::Float | Type::Bytes)
+    };
+    match &message.field[..] {
+        _ if !options.map_entry() => Ok(()),
+        [key, value] if is_plain(key, "key", 1) && is_key(key) && is_plain(value, "value", 2) => Ok(()),
+        _ => Err(format!("{} is no valid entry of a map.", message.name())),
+    }
+}
+
+/// Gives the full name. A descriptor's names could be anything, and are printed as they are.
+fn name(scope: &str, name: &str) -> Result<String> {
+    short(scope.len() + name.len())?;
+    if name.is_empty() || !name.bytes().all(is_word) {
+        return Err(format!("{name:?} is not a valid name."));
+    }
+    Ok(if scope.is_empty() { name.into() } else { format!("{scope}.{name}") })
+}
+
+fn short(length: usize) -> Result<()> {
+    if length > NAME_BYTES_MAX {
+        return Err(format!("A full name or a default value is longer than {NAME_BYTES_MAX} bytes."));
+    }
+    Ok(())
+}
+
+/// The ranges include their ends.
+fn ranges(owner: &str, mut all: Vec<(i32, i32)>) -> Result<()> {
+    all.sort_unstable();
+    if all.len() > RANGES_MAX {
+        Err(format!("{owner} has more than {RANGES_MAX} ranges of numbers."))
+    } else if all.iter().any(|it| it.0 > it.1) || all.windows(2).any(|it| it[0].1 >= it[1].0) {
+        Err(format!("{owner} has ranges of numbers that are empty or overlap."))
+    } else {
+        Ok(())
+    }
+}

@@ -1,0 +1,140 @@
+//! Links a file with its imports. protox's own compiler is not used: each file must be checked before it is linked.
+
+use std::collections::BTreeMap;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use prost_reflect::prost::{Message, encoding};
+use prost_reflect::prost_types::FileDescriptorProto;
+use prost_reflect::{DescriptorPool, FileDescriptor, ReflectMessage};
+
+use super::check::Check;
+use super::wire::Budget;
+use super::{Result, builtin};
+use crate::format::{DEPTH_MAX, Import, SCHEMA_BYTES_MAX};
+
+/// A schema has no file name of its own.
+const ROOT: &str = "default";
+const IMPORT_STEPS_MAX: usize = 200_000;
+
+pub fn compile(text: &str, imports: &[Import]) -> Result<FileDescriptor> {
+    if text.trim().is_empty() {
+        return Err("The schema is empty.".into());
+    }
+    let mut linker = Linker { imports, ..Linker::default() };
+    linker.add(ROOT, text)?;
+    Ok(linker.pool.get_file_by_name(ROOT).ok_or("The schema has no file.")?)
+}
+
+#[derive(Default)]
+struct Linker<'a> {
+    imports: &'a [Import<'a>],
+    pool: DescriptorPool,
+    check: Check,
+    /// The files that wait for their imports.
+    open: Vec<String>,
+    /// The steps that it takes to import each linked file. prost-reflect follows every path of public imports.
+    costs: BTreeMap<String, usize>,
+    steps: usize,
+}
+
+impl Linker<'_> {
+    fn add(&mut self, name: &str, text: &str) -> Result<()> {
+        let within = |error| if name == ROOT { error } else { format!("In {name}: {error}") };
+        let (mut file, bytes) = self.read(name, text).map_err(within)?;
+        // Older clients register their descriptor.proto. Options can only be linked with the built-in one.
+        if file.package() == "google.protobuf"
+            && file.message_type.iter().any(|it| it.name() == "FileDescriptorSet")
+        {
+            return self.add_known(name, &file.descriptor().parent_file());
+        }
+        // With locations, linking takes quadratic time for options and for errors.
+        let locations = file.source_code_info.take().unwrap_or_default().location;
+        self.add_imports(&file)?;
+        self.check.file(&mut file, &self.pool).map_err(within)?;
+        // Only the bytes hold a descriptor's custom options.
+        let bytes = bytes.unwrap_or_else(|| file.encode_to_vec());
+        drop(file);
+        self.pool.decode_file_descriptor_proto(&bytes[..]).map_err(|error| {
+            let location = locations.iter().find(|it| Some(&it.path[..]) == error.path());
+            within(match location.map(|it| &it.span[..]) {
+                Some([line, column, ..]) => format!("Line {}:{}: {error}.", line + 1, column + 1),
+                _ => format!("The schema is invalid: {error}."),
+            })
+        })
+    }
+
+    fn read(&mut self, name: &str, text: &str) -> Result<(FileDescriptorProto, Option<Vec<u8>>)> {
+        if text.len() > SCHEMA_BYTES_MAX {
+            return Err(format!("The schema is larger than {SCHEMA_BYTES_MAX} bytes."));
+        }
+        // No .proto file is valid base64.
+        let Ok(given) = BASE64_STANDARD.decode(text.trim()) else {
+            self.check.text(text)?;
+            let parsed = protox::file::File::from_source(name, &ascii(text));
+            let file =
+                parsed.map_err(|error| match format!("{error:?}").strip_prefix(&format!("{name}:")) {
+                    Some(located) => format!("Line {located}."),
+                    None => format!("The schema is invalid: {error}."),
+                })?;
+            return Ok((file.into(), None));
+        };
+        let invalid = "The schema is neither a .proto file nor a FileDescriptorProto in base64.";
+        let mut bytes = Vec::new();
+        encoding::string::encode(1, &name.to_owned(), &mut bytes);
+        // All but `name` and `source_code_info`.
+        let entries = Budget::default().entries(&[&given]).map_err(|_| invalid)?;
+        bytes.extend(entries.iter().filter(|it| !matches!(it.number, 1 | 9)).flat_map(|it| it.whole));
+        self.check.descriptor(&FileDescriptorProto::default().descriptor(), &bytes, 0)?;
+        Ok((FileDescriptorProto::decode(&bytes[..]).map_err(|_| invalid)?, Some(bytes)))
+    }
+
+    fn add_known(&mut self, name: &str, known: &FileDescriptor) -> Result<()> {
+        let file = FileDescriptorProto { name: Some(name.into()), ..known.file_descriptor_proto().clone() };
+        self.add_imports(&file)?;
+        let added = self.pool.decode_file_descriptor_proto(&file.encode_to_vec()[..]);
+        added.map_err(|error| format!("In {name}: {error}."))
+    }
+
+    fn add_imports(&mut self, file: &FileDescriptorProto) -> Result<()> {
+        self.open.push(file.name().into());
+        let mut cost = file.dependency.len();
+        for (name, index) in file.dependency.iter().zip(0..) {
+            if self.open.contains(name) {
+                return Err(format!("The file {name} imports itself."));
+            } else if file.dependency[..index as usize].contains(name) {
+                return Err(format!("The file {name} is imported twice."));
+            } else if self.open.len() > DEPTH_MAX || self.steps > IMPORT_STEPS_MAX {
+                return Err("The imports are nested too deeply.".into());
+            } else if !self.costs.contains_key(name) {
+                self.import(name)?;
+            }
+            self.steps += self.costs[name];
+            if file.public_dependency.contains(&index) {
+                cost += self.costs[name];
+            }
+        }
+        self.open.pop();
+        self.costs.insert(file.name().into(), cost);
+        Ok(())
+    }
+
+    fn import(&mut self, name: &str) -> Result<()> {
+        if let Some(known) = DescriptorPool::global().get_file_by_name(name) {
+            self.add_known(name, &known)
+        } else if let Some(import) = self.imports.iter().find(|it| it.name == name) {
+            self.add(name, import.text)
+        } else {
+            let missing = || format!("The schema imports {name}, but no reference or file has that name.");
+            self.add(name, &builtin::source(name).ok_or_else(missing)?)
+        }
+    }
+}
+
+/// protox's lexer recurses for each byte of other characters. Only strings and comments have them, so escapes mean the same.
+fn ascii(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for it in text.trim_start_matches('\u{feff}').chars() {
+        if it.is_ascii() { out.push(it) } else { out += &format!("\\U{:08x}", u32::from(it)) }
+    }
+    out
+}

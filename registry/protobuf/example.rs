@@ -1,0 +1,47 @@
+//! JSON for a user to fill in.
+
+use prost_reflect::{Kind, MessageDescriptor};
+
+use super::decode::Decoder;
+use super::mapping::{Misfit, Shape, shape};
+
+/// Beyond these, only required fields are added.
+const FIELDS_MAX: usize = 500;
+const LEVELS_MAX: usize = 6;
+
+pub fn example(message: &MessageDescriptor) -> String {
+    let mut out = Decoder::default();
+    let written = value(&mut out, &Kind::Message(message.clone()), &[], &mut 0);
+    written.and_then(|()| out.finish()).unwrap_or_else(|_| "{}".into())
+}
+
+fn value(out: &mut Decoder, kind: &Kind, outer: &[&Kind], count: &mut usize) -> Result<(), Misfit> {
+    let message = match kind {
+        Kind::Message(message) if shape(message) == Shape::Object => message,
+        Kind::Enum(values) => return out.string(values.default_value().name()),
+        _ => return out.value(kind, &[]),
+    };
+    let outer = [outer, &[kind]].concat();
+    out.budget.spend(FIELDS_MAX * message.fields().len())?;
+    out.nested(b"{}", &mut |out| {
+        for field in message.fields() {
+            let kind = field.kind();
+            let is_rival =
+                field.containing_oneof().is_some_and(|it| it.fields().next().as_ref() != Some(&field));
+            let is_full = *count >= FIELDS_MAX || outer.len() > LEVELS_MAX;
+            if !field.is_required() && (is_rival || is_full || outer.contains(&&kind)) {
+                continue;
+            }
+            *count += 1;
+            out.key(field.json_name())?;
+            if field.is_map() {
+                out.nested(b"{}", &mut |_| Ok(()))?;
+            } else if field.is_list() {
+                out.nested(b"[]", &mut |out| value(out, &kind, &outer, count))?;
+            } else {
+                value(out, &kind, &outer, count)?;
+            }
+        }
+        Ok(())
+    })
+}

@@ -1,0 +1,68 @@
+//! Parses a schema together with those that it refers to.
+
+use std::collections::BTreeSet;
+
+use crate::answer::{Code, Outcome};
+use crate::format::{DEPTH_MAX, Import};
+use crate::record::{Reference, Stored};
+use crate::schema::Parsed;
+use crate::state::{State, Version};
+
+/// The most schemas that one refers to, directly or not, and their total length.
+const IMPORTS_MAX: usize = 1000;
+const IMPORTS_BYTES_MAX: usize = 4 << 20;
+
+pub fn check_size(imports: &[Import]) -> Result<(), String> {
+    if imports.len() > IMPORTS_MAX
+        || imports.iter().map(|import| import.text.len()).sum::<usize>() > IMPORTS_BYTES_MAX
+    {
+        return Err(format!(
+            "The schema refers to more than {IMPORTS_MAX} schemas or {IMPORTS_BYTES_MAX} bytes."
+        ));
+    }
+    Ok(())
+}
+
+pub fn target<'a>(state: &'a State, to: &Reference, with_deleted: bool) -> Result<&'a Stored, String> {
+    let Reference { name, subject, version } = to;
+    let found = state.version(subject, *version, with_deleted).and_then(|found| found.read().ok());
+    found.ok_or_else(|| {
+        format!("Version {version} of subject '{subject}' was not found for the reference '{name}'.")
+    })
+}
+
+pub fn parse(state: &State, stored: &Stored) -> Result<Parsed, String> {
+    let mut walk = Walk { state, names: BTreeSet::new(), imports: Vec::new() };
+    walk.visit(stored, 0)?;
+    Parsed::new(stored.kind(), &stored.schema, &walk.imports)
+}
+
+/// Another registry may have stored what this one cannot parse.
+pub fn parse_version(state: &State, version: &Version) -> Outcome<Parsed> {
+    parse(state, version.read()?)
+        .map_err(|reason| Code::InvalidSchema.because(format!("The stored {version} is invalid: {reason}")))
+}
+
+struct Walk<'a> {
+    state: &'a State,
+    /// A name is followed only the first time, which also ends cycles.
+    names: BTreeSet<&'a str>,
+    imports: Vec<Import<'a>>,
+}
+
+impl<'a> Walk<'a> {
+    fn visit(&mut self, stored: &'a Stored, depth: usize) -> Result<(), String> {
+        if depth > DEPTH_MAX {
+            return Err(format!("The references are nested more than {DEPTH_MAX} levels deep."));
+        }
+        for reference in stored.references() {
+            if self.names.insert(&reference.name) {
+                let found = target(self.state, reference, true)?;
+                self.visit(found, depth + 1)?;
+                self.imports.push(Import { name: &reference.name, text: &found.schema });
+                check_size(&self.imports)?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,241 @@
+//! The requests that bring a schema: to register it, to look it up, or to test its compatibility.
+
+use apache_avro::Uuid;
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::answer::{Answer, Code, Outcome, invalid_schema, unsupported};
+use crate::fingerprint::fingerprint;
+use crate::format::Problem;
+use crate::record::{Fields, Reference, Stored, digest, first_set};
+use crate::request::{Request, subject_name};
+use crate::schema::{AVRO, Parsed};
+use crate::state::{By, State, Version};
+use crate::{lookup, references, settings};
+
+/// The longest value of a record. With its key, it fits a topic that has Kafka's default `max.message.bytes`.
+const VALUE_BYTES_MAX: usize = 1_000_000;
+
+pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
+    let candidate = Candidate::new(state, request, subject)?;
+    let (id, number) = (candidate.id, candidate.number);
+    let is_asked_for = |known: &Stored| {
+        id.is_none_or(|id| id == known.id) && number.is_none_or(|number| number == known.version)
+    };
+    if let Some(known) = candidate.in_subject(false, &is_asked_for) {
+        return Ok(registered(&known.stored));
+    }
+    settings::check_writable(state, Some(subject))?;
+    settings::check_no_contract(state, subject)?;
+    let next = state.latest(subject, true).map_or(Some(1), |latest| latest.stored.version.checked_add(1));
+    let version = number.or(next).ok_or_else(|| Code::InvalidVersion.because("All versions are used up."))?;
+    let forbidden = |why| Err(Code::NotPermitted.because(format!("Subject '{subject}' {why}.")));
+    let twin = match (settings::MODE.choice(state, Some(subject))?, id) {
+        ("IMPORT", Some(id)) => candidate.check_import(id, version)?,
+        ("IMPORT", None) => return forbidden("is in IMPORT mode, so the schema needs an id"),
+        (_, None) if Some(version) == next => {
+            candidate.check_compatible()?;
+            candidate.twin()
+        }
+        _ => return forbidden("is not in IMPORT mode, so the registry chooses the id and the version"),
+    };
+    let schema = match twin {
+        Some(twin) => Stored { others: Fields::new(), deleted: false, ..twin.stored.clone() },
+        None => candidate.into_new(id.map_or_else(|| state.next_id(), Ok)?),
+    };
+    let stored = Stored { subject: subject.into(), version, ..schema };
+    let record = stored.key().record(&stored);
+    if record.value.as_ref().is_some_and(|value| value.len() > VALUE_BYTES_MAX) {
+        return Err(invalid_schema(format!(
+            "Its record in _schemas is longer than {VALUE_BYTES_MAX} bytes."
+        )));
+    }
+    Ok(registered(&stored).storing(vec![record]))
+}
+
+/// Without the text, which Python's client would cache and then take for Protobuf's base64.
+fn registered(stored: &Stored) -> Answer {
+    Answer::json(json!({ "id": stored.id, "version": stored.version, "guid": stored.guid() }))
+}
+
+pub fn look_up(state: &State, request: &Request, subject: &str) -> Outcome {
+    let with_deleted = request.flag("deleted");
+    lookup::latest(state, subject, with_deleted)?;
+    let known = Candidate::new(state, request, subject)?.in_subject(with_deleted, &|_| true);
+    lookup::show_version(state, request, known.ok_or_else(|| Code::NoSchema.because("Schema not found"))?)
+}
+
+/// Compares with `only` that version, or else with those that a registration would.
+pub fn test(state: &State, request: &Request, subject: &str, only: Option<&Version>) -> Outcome {
+    let messages = Candidate::new(state, request, subject)?.incompatibilities(only)?;
+    let mut body = json!({ "is_compatible": messages.is_empty() });
+    if request.flag("verbose") {
+        body["messages"] = messages.into();
+    }
+    Ok(Answer::json(body))
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", expecting = "an object with a schema")]
+struct Body {
+    schema: Option<String>,
+    schema_type: Option<String>,
+    references: Option<Vec<Reference>>,
+    id: Option<i32>,
+    version: Option<i32>,
+    #[serde(flatten)]
+    others: Fields,
+}
+
+/// The schema of a request.
+struct Candidate<'a> {
+    state: &'a State,
+    subject: &'a str,
+    /// The type, the references, and the text as it was sent.
+    sent: Stored,
+    id: Option<i32>,
+    number: Option<i32>,
+    parsed: Parsed,
+    text: String,
+    normalize: bool,
+    identity: Uuid,
+}
+
+impl<'a> Candidate<'a> {
+    fn new(state: &'a State, request: &Request, subject: &'a str) -> Outcome<Self> {
+        let mut body: Body = request.json()?;
+        let contract = ["metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"];
+        if let Some(name) = first_set(&body.others, &contract) {
+            return Err(unsupported(&format!("data contracts ({name})")));
+        }
+        let with_deleted =
+            request.flag("deleted") || matches!(settings::MODE.choice(state, Some(subject)), Ok("IMPORT"));
+        for to in body.references.iter_mut().flatten() {
+            to.subject = subject_name(&to.subject)?.into();
+            to.version = references::target(state, to, with_deleted).map_err(invalid_schema)?.version;
+        }
+        let schema = body.schema.filter(|text| !text.trim().is_empty());
+        let sent = Stored {
+            schema: schema.ok_or_else(|| invalid_schema("The field 'schema' is missing or empty.".into()))?,
+            schema_type: body.schema_type.filter(|kind| !kind.is_empty() && kind != AVRO),
+            references: body.references.filter(|references| !references.is_empty()),
+            ..Stored::default()
+        };
+        let parsed = references::parse(state, &sent).map_err(invalid_schema)?;
+        let normalize = request.flag("normalize") || settings::normalizes(state, subject);
+        let identity = identity(&parsed, &sent, normalize);
+        // Clients send 0 or -1 to leave the choice to the registry.
+        let [id, number] = [body.id, body.version].map(|given| given.filter(|given| *given > 0));
+        Ok(Self { state, subject, sent, id, number, text: parsed.text(), parsed, normalize, identity })
+    }
+
+    fn is_spelled_like(&self, Version { stored, .. }: &Version) -> bool {
+        (stored.schema == self.text || stored.schema == self.sent.schema)
+            && stored.kind() == self.sent.kind()
+            && stored.references() == self.sent.references()
+    }
+
+    fn equals(&self, version: &Version) -> bool {
+        let cached = &version.identities[usize::from(self.normalize)];
+        let computed = || {
+            let parsed = references::parse_version(self.state, version).ok()?;
+            Some(cached.get_or_init(|| identity(&parsed, &version.stored, self.normalize)))
+        };
+        self.is_spelled_like(version)
+            || (version.stored.kind() == self.sent.kind()
+                && cached.get().or_else(computed) == Some(&self.identity))
+    }
+
+    /// The newest version that has this text, which takes no parsing to find, or else an equal schema.
+    fn in_subject(&self, with_deleted: bool, counts: &dyn Fn(&Stored) -> bool) -> Option<&'a Version> {
+        let versions =
+            || self.state.versions(self.subject, with_deleted).filter(|known| counts(&known.stored));
+        versions()
+            .rfind(|known| self.is_spelled_like(known))
+            .or_else(|| versions().rfind(|known| self.equals(known)))
+    }
+
+    /// A version of any subject whose id this schema shares.
+    fn twin(&self) -> Option<&'a Version> {
+        let by = |text: &str| By::Fingerprint(fingerprint(self.sent.kind(), text, self.sent.references()));
+        let similar = self.state.find(by(&self.text)).chain(self.state.find(by(&self.sent.schema)));
+        let deleted = self.state.versions(self.subject, true).rev().filter(|known| !known.is_live());
+        deleted.chain(similar).find(|known| !known.stored.has_contract() && self.equals(known))
+    }
+
+    /// An import overwrites nothing. Returns a version that has the id already.
+    fn check_import(&self, id: i32, number: i32) -> Outcome<Option<&'a Version>> {
+        if let Some(taken) = self.state.version(self.subject, number, true).filter(|old| old.stored.id != id)
+        {
+            return Err(Code::NotPermitted.because(format!("The {taken} exists with another id.")));
+        }
+        match self.state.find(By::Id(id)).next_back() {
+            Some(other) if other.stored.has_contract() || !self.equals(other) => {
+                Err(Code::NotPermitted.because(format!("The id {id} belongs to another schema, {other}.")))
+            }
+            twin => Ok(twin),
+        }
+    }
+
+    fn check_compatible(&self) -> Outcome<()> {
+        let messages = self.incompatibilities(None)?;
+        if messages.is_empty() {
+            return Ok(());
+        }
+        // Tutorials and clients' tests look for the first words.
+        Err(Code::Incompatible.because(format!(
+            "Schema being registered is incompatible with an earlier schema for subject \"{}\". {}",
+            self.subject,
+            messages.join(" ")
+        )))
+    }
+
+    /// The problems with the newest version that has any.
+    fn incompatibilities(&self, only: Option<&Version>) -> Outcome<Vec<String>> {
+        let level = settings::CONFIG.choice(self.state, Some(self.subject))?;
+        let count = match level {
+            "NONE" => 0,
+            _ if only.is_none() && level.ends_with("_TRANSITIVE") => usize::MAX,
+            _ => 1,
+        };
+        let mut messages = Vec::new();
+        for version in only.into_iter().chain(self.state.versions(self.subject, false).rev()).take(count) {
+            let old = references::parse_version(self.state, version)?;
+            let old = (&old, &*format!("version {}", version.stored.version));
+            let new = (&self.parsed, "the new schema");
+            for (unless, (reader, reads), (writer, wrote)) in [("FORWARD", new, old), ("BACKWARD", old, new)]
+            {
+                if level.starts_with(unless) {
+                    continue;
+                }
+                for Problem { code, path, message } in reader.problems(writer).map_err(invalid_schema)? {
+                    let at = if path.is_empty() { "" } else { " at " };
+                    messages.push(format!(
+                        "{code}{at}{path}, when {reads} reads data of {wrote} ({level}): {message}"
+                    ));
+                }
+            }
+            if !messages.is_empty() {
+                break;
+            }
+        }
+        Ok(messages)
+    }
+
+    fn into_new(self, id: i32) -> Stored {
+        let mut stored = Stored { id, schema: self.text, ..self.sent };
+        // A text such as `{"type":"string"}` is both Avro and JSON Schema, but a GUID must name one schema.
+        if self.state.find(By::Guid(stored.guid())).next().is_some() {
+            stored.guid = Some(digest(&format!("{id} {}", stored.guid()), &[]));
+        }
+        stored
+    }
+}
+
+fn identity(parsed: &Parsed, stored: &Stored, normalize: bool) -> Uuid {
+    let mut references = stored.references().to_vec();
+    if normalize {
+        references.sort();
+    }
+    digest(&format!("{}{}", json!(references), parsed.identity(normalize)), &[])
+}

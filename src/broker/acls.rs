@@ -1,0 +1,21 @@
+//! DescribeAcls, CreateAcls and DeleteAcls 1-3, which are refused as by a Kafka broker without an authorizer.
+
+use tabmq_protocol::acl::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
+use tabmq_protocol::any::enveloped;
+use tabmq_protocol::{ErrorCode, Refuse, Serve};
+
+use super::{Asked, Broker};
+
+macro_rules! refuse {
+    ($($request:ty),*) => {$(
+        impl Serve<$request, Asked, ()> for Broker {
+            fn serve(&mut self, request: $request, Asked { token, version, .. }: Asked) {
+                let message = "No Authorizer is configured on the broker: tabmq has no ACLs";
+                let response = request.refuse(version, ErrorCode::SecurityDisabled, message);
+                self.fx.reply(token, enveloped(version, response.into()));
+            }
+        }
+    )*};
+}
+
+refuse!(DescribeAclsRequest, CreateAclsRequest, DeleteAclsRequest);

@@ -1,0 +1,134 @@
+// `npx tabmq topics`, `produce`, `consume`, `groups` and `queues`, used as tutorials use Kafka's scripts.
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { buffer, text } from 'node:stream/consumers'
+import { test } from 'node:test'
+import { certificate } from '../../support/certificates.mjs'
+import { COMMAND, freePorts, open, sendTo, tabmq, until } from '../../support/node.mjs'
+import { LATE_TIER_UP } from '../../support/v8-flags.mjs'
+
+const AS_TERMINAL = '--import=data:text/javascript,process.stdout.isTTY=true'
+
+/**
+ * @param {string} line the arguments, separated by spaces
+ * @param {{ input?: string | Buffer, status?: number, isTerminal?: boolean, isUnread?: boolean }} [how]
+ */
+async function run(line, { input, status = 0, isTerminal, isUnread } = {}) {
+  const args = [LATE_TIER_UP, ...(isTerminal ? [AS_TERMINAL] : []), COMMAND, ...line.split(' ')]
+  const child = spawn(process.execPath, args, { timeout: 60_000 })
+  child.stdin.on('error', () => {}).end(input)
+  if (isUnread) child.stdout.destroy()
+  const [bytes, err, [code]] = await Promise.all([
+    isUnread ? '' : buffer(child.stdout),
+    text(child.stderr),
+    once(child, 'close'),
+  ])
+  assert.equal(code, status, `${line}: ${err}`)
+  return { bytes, out: String(bytes), err }
+}
+
+test('the console tools', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: { 'group.initial.rebalance.delay.ms': 0 } })
+  const addresses = await cluster.listen({ port: 0, amqpPort: 0, managementPort: 0, registryPort: 0 })
+  const at = `--bootstrap-server ${addresses[0]}`
+  const producer = cluster.kafka().producer()
+
+  await t.test("follow Kafka's quickstart", async (t) => {
+    const topic = `--topic quickstart-events ${at}`
+    assert.equal((await run(`topics --create ${topic}`)).out, 'Created topic quickstart-events.\n')
+    assert.match(
+      (await run(`topics --describe ${topic}`)).out,
+      /^Topic: quickstart-events\tTopicId: \S{22}\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: .*\n\tTopic: quickstart-events\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n$/,
+    )
+    await run(`produce ${topic}`, { input: 'first event\r\nsecond event' })
+    const { child, printed, closed } = tabmq(t, ...`consume --from-beginning ${topic}`.split(' '))
+    await until('both are printed', () => printed.out === 'first event\nsecond event\n')
+    child.kill('SIGINT')
+    assert.deepEqual([await closed, printed.err], [[130, null], 'Processed a total of 2 messages\n'])
+    assert.deepEqual((await cluster.kafka().admin().listGroups()).groups, [])
+    assert.match((await run(`topics --delete --topic quickstart.events ${at}`, { status: 1 })).err, /does not exist/)
+  })
+
+  await t.test('stop at a bad line, keep bytes in a pipe, and escape them for a terminal', async () => {
+    const input = Buffer.from('h:\x1b[2J\t\x7f\xff\xff\xff\xff\xff\xff\xff=\x9b\x00\nbad\nh:1\ta=b\n', 'latin1')
+    const parsing = '--property parse.key=true --reader-property parse.headers=true --property key.separator=='
+    const { err } = await run(`produce --topic raw ${parsing} --property odd=1 ${at}`, { input, status: 1 })
+    assert.match(err, /no effect here: odd\n.*Line 2 is invalid: .*Line 1 was sent/)
+    const { out } = await run(`consume --topic raw --partition 0 --offset 0 --max-messages 1 --json ${at}`)
+    await run(`produce --topic copy --json ${at}`, { input: out })
+    const consume = `consume --whitelist cop.* --from-beginning --max-messages 1 --property print.key=true --formatter-property print.headers=true --key-deserializer org.apache.kafka.common.serialization.LongDeserializer ${at}`
+    assert.deepEqual((await run(consume)).bytes, Buffer.from('h:\x1b[2J\t9223372036854775807\t\x9b\x00\n', 'latin1'))
+    assert.equal((await run(consume, { isTerminal: true })).out, 'h:\\x1b[2J\t9223372036854775807\t\\x9b\\x00\n')
+  })
+
+  await t.test('commit only what was printed, and reset it', async () => {
+    await sendTo(producer, 'work', 'a', 'b', 'c')
+    const group = `--group g\x1b ${at}`
+    await run(`consume --topic work --from-beginning ${group}`, { isUnread: true })
+    assert.equal((await run(`consume --topic work --from-beginning --max-messages 2 ${group}`)).out, 'a\nb\n')
+    await run(`groups --reset-offsets --all-topics --shift-by -1 --execute ${group}`)
+    assert.match((await run(`groups --reset-offsets --topic work:0 --to-latest ${group}`)).out, /work +0 +3\n$/)
+    assert.match((await run(`groups --describe ${group}`)).out, /LAG .*\ng\\x1b +work +0 +1 +3 +2 +- +- +-\n$/)
+  })
+
+  await t.test('encode and decode through the registry', async () => {
+    const both = `--topic typed --property schema.registry.url=${addresses.registryUrl} ${at}`
+    const key = '--property key.schema=syntax="proto3";message\tK{string\tk=1;}'
+    const value =
+      '--property value.schema=/*licence*/{"type":"record","name":"R","fields":[{"name":"n","type":"long"}]}'
+    const input =
+      '{"key":{"k":"a"},"value":{"n":9007199254740993}}\n{"valueBase64":"AAAAAAL/"}\n\n{"value":{"n":true}}\n'
+    assert.match((await run(`produce --json ${both} ${key} ${value}`, { input, status: 1 })).err, /Line 4 is invalid/)
+    const { out, err } = await run(`consume ${both} --from-beginning --max-messages 2 --json`)
+    assert.match(out, /"key":{"k":"a"},"keySchemaId":1,"value":{"n":9007199254740993}.*\n.*"AAAAAAL\/".*"valueError"/)
+    assert.match(err, /the value at offset 1 of typed-0 can't be decoded: \w/)
+
+    const astray = `consume ${both} --from-beginning --max-messages 1 --registry ${addresses.registryUrl}/subjects`
+    assert.match((await run(astray, { status: 1 })).err, /total of 0 messages\n.*no registry at this URL/)
+    assert.equal((await run(`topics --delete --topic typed|.*schemas --json ${at}`)).out, '["typed"]\n')
+  })
+
+  await t.test('send to a queue, and remove only what was printed', async () => {
+    const queues = `queues --url ${addresses.amqpUrl}`
+    await run(`${queues} --send jobs --create`, { input: 'a\nb\nc\n' })
+    await run(`${queues} --read jobs`, { isUnread: true })
+    assert.equal((await run(`${queues} --read jobs --max-messages 2`)).out, 'a\nb\n')
+    assert.match((await run(`queues --management-url ${addresses.managementUrl}`)).out, /^jobs +\/ +classic +1 +0 +0$/m)
+  })
+
+  await t.test('explain a wrong flag and a missing cluster', async () => {
+    assert.match((await run(`topics --partitions 3 ${at}`, { status: 2 })).err, /needs --create or --alter/)
+    await run(`groups --reset-offsets --group g --topic work --to-datetime 2026-02-30T00:00:00 ${at}`, { status: 2 })
+    const { err } = await run(`topics --bootstrap-server 127.0.0.1:${await freePorts(1)}`, { status: 1 })
+    assert.match(err, /ECONNREFUSED.*Start a cluster/)
+  })
+
+  await t.test('time out with success only while the cluster is there', async (t) => {
+    const consume = `consume --topic work --from-beginning ${at} --timeout-ms`
+    await run(`${consume} 1`)
+    const { child, printed, closed } = tabmq(t, ...`${consume} 5000`.split(' '))
+    await until('it reads', () => printed.out)
+    child.kill('SIGSTOP')
+    await cluster.close().finally(() => child.kill('SIGCONT'))
+    assert.deepEqual(await closed, [1, null], printed.err)
+  })
+})
+
+test("a console tool logs in with a Java client's properties", async (t) => {
+  const { cert, key, certFile } = await certificate(t)
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const [address] = await cluster.listen({ port: 0, tls: { cert, key }, users: { ada: 'se cret' } })
+  await writeFile(
+    `${certFile}.properties`,
+    `bootstrap.servers=${address}
+security.protocol=SASL_SSL
+ssl.truststore.location=${certFile}
+sasl.mechanism=PLAIN
+sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \\
+  username="ada" password="se cret";`,
+  )
+  const { out, err } = await run(`topics --create --topic t --json --command-config ${certFile}.properties`)
+  assert.deepEqual([out, err], ['["t"]\n', ''])
+})

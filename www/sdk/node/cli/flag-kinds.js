@@ -1,0 +1,20 @@
+// What the tables of flags are made of.
+
+/** A flag without a value. @param {string} text */
+export const toggle = (text) => /** @type {const} */ ({ type: 'boolean', text })
+/** @param {string} value @param {string} text */
+export const single = (value, text) => /** @type {const} */ ({ type: 'string', value, text })
+/** @param {string} value @param {string} text */
+export const repeated = (value, text) => /** @type {const} */ ({ type: 'string', multiple: true, value, text })
+/** Starts a group of flags in the help. @template {object} T @param {string} heading @param {T} flag */
+export const under = (heading, flag) => ({ ...flag, heading })
+
+/** @param {string} text @param {string} variable */
+export const login = (text, variable) =>
+  single('NAME[:PASSWORD]', `${text} If you omit the password, it is read from \`${variable}\`.`)
+
+export const help = { ...toggle('Prints the help.'), short: 'h' }
+export const mechanism = single(
+  'NAME',
+  'The SASL mechanism of that login: `plain`, `scram-sha-256` (default) or `scram-sha-512`.',
+)

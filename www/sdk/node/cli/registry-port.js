@@ -1,0 +1,53 @@
+// The schema registry of `npx tabmq`: that of a compose file, with `--registry-port` on top.
+import { importRegistry } from '../../platform/index.js'
+import { registryAccess } from '../access.js'
+import { isAmong } from '../ports/http.js'
+import { openRegistryPort } from '../ports/registry/registry-port.js'
+import { checkSecurity } from '../security/index.js'
+import { printable } from './arguments.js'
+import { verdictOf } from './control/logins.js'
+import { rowAt } from './summary.js'
+
+/** @typedef {import('../../index.js').Cluster} Cluster */
+
+/** @param {string} sentence */
+const warn = (sentence) => console.warn(`tabmq: ${printable(sentence)}`)
+
+/**
+ * Resolves with what the summary says of it. A file's registry never stops the start, since it may run in Docker.
+ * @param {Cluster} cluster @param {import('../config/plan.js').Plan | undefined} plan
+ * @param {import('../access.js').Flags & { port?: number, origins?: string[], needsFreePort: boolean }} flags
+ * @param {Parameters<typeof registryAccess>[2]} kafka
+ * @returns {Promise<{ url?: string, row?: import('./summary.js').Row, line?: string }>}
+ */
+export async function startRegistry(cluster, plan, flags, kafka) {
+  const service = plan?.registry
+  const skipped = (/** @type {string} */ why) => ({ line: service && `skipped ${service.label}: ${why}` })
+  const port = flags.port ?? (service?.port && flags.needsFreePort ? 0 : service?.port)
+  if (port === undefined)
+    return service?.isBuiltIn ? {} : skipped('it publishes no port. To start it, add --registry-port 8081')
+  const { isOpen, host, warning, realm, tls } = registryAccess(plan, flags, kafka)
+  if (warning) warn(warning)
+  if (!isOpen) return { row: rowAt('schema registry', undefined, false) }
+
+  const registry = await (await importRegistry()).openRegistry(cluster, { _compatibility: service?.level })
+  /** @type {Parameters<typeof openRegistryPort>[2]} */
+  const admits =
+    realm &&
+    ((login) => (realm.check ? verdictOf(realm.check, login) : isAmong(Object.entries(realm.users ?? {}), login)))
+  try {
+    // A file's certificate has been checked, and may be a weak one.
+    const checked = tls === service?.tls ? service?.tls : checkSecurity({ tls }).tls
+    const place = { host, port, origins: flags.origins, tls: checked }
+    const { url } = await openRegistryPort(registry._request.bind(registry), place, admits)
+    service?.warnings.forEach(warn)
+    const row = rowAt('schema registry', url, realm ? 'password' : false, host)
+    return { url, row, line: service && `started ${service.label} at ${url}` }
+  } catch (error) {
+    await registry.close()
+    if (flags.port !== undefined) throw error
+    return skipped(
+      error.code === 'EADDRINUSE' ? `port ${port} is in use, so its container may still run` : error.message,
+    )
+  }
+}

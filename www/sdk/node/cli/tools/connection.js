@@ -1,0 +1,84 @@
+// Connects a console tool to Kafka, by tabmq's flags or by the properties of Java's client.
+import { connectKafka } from '../../../index.js'
+import { placeAt } from '../../../base/index.js'
+import { certificatesIn, pairIn, pemOfStore } from '../../config/services/certificates.js'
+import { usersInJaas } from '../../config/services/kafka-users.js'
+import { connectionFailure, saslOf } from '../login-flags.js'
+import { ending, warn } from './output.js'
+import { checked, fileOf, wrong } from './usage.js'
+
+/** @typedef {import('./properties.js').Properties} Properties */
+
+const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
+
+/**
+ * The tool must have read its own properties before.
+ * @param {{ user?: string, mechanism?: string, tls?: boolean, ca?: string }} values @param {Properties} properties
+ */
+export async function connect(values, properties, clientId = 'tabmq-admin') {
+  const servers = properties.text('bootstrap.servers') ?? 'localhost:9092'
+  const brokers = servers.split(',').map((server) => server.trim().replace(/^\w+:\/\//, ''))
+  if (!brokers.every((broker) => placeAt(broker) && !/[@/]/.test(broker)))
+    wrong(`${properties.label('bootstrap.servers')}: must be the address of a broker, such as localhost:9092`)
+  const protocol =
+    properties.choice('security.protocol', PROTOCOLS) ??
+    PROTOCOLS.find((one) => servers.toUpperCase().startsWith(`${one}://`))
+  const options = {
+    brokers,
+    ssl: values.tls || values.ca || protocol?.endsWith('SSL') ? tlsOf(values, properties) : false,
+    sasl: saslOf(values.user, values.mechanism) ?? (protocol?.startsWith('SASL') ? loginOf(properties) : undefined),
+    clientId: properties.text('client.id') ?? clientId,
+    requestTimeout: properties.integer('request.timeout.ms'),
+  }
+  properties.warnOfUnused()
+  /** The tool itself reports a consumer's crash. @param {import('../../../index.js').LogEntry} entry */
+  const log = ({ log: { message } }) => void (message.startsWith('Crash:') || warn(message))
+  return connectKafka({ ...options, signal: ending.signal, logCreator: () => log }).catch((error) => {
+    if (error.name !== 'KafkaJSConnectionError') throw error
+    if (/alert (certificate required|bad certificate)/.test(error.message))
+      throw new Error('The broker wants a client certificate that it trusts. Set the property ssl.keystore.location.')
+    const advice = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN/.test(error.message)
+      ? '. Start a cluster with npx tabmq, or name another one with --bootstrap-server'
+      : ''
+    throw new Error(connectionFailure(error, '') + advice)
+  })
+}
+
+/** @param {Properties} properties */
+function loginOf(properties) {
+  const mechanisms = /** @type {const} */ (['plain', 'scram-sha-256', 'scram-sha-512'])
+  const mechanism = properties.choice('sasl.mechanism', mechanisms) ?? properties.choice('sasl.mechanisms', mechanisms)
+  const [inJaas] = usersInJaas(properties.text('sasl.jaas.config') ?? '')
+  const [username, password] = inJaas ?? [properties.text('sasl.username'), properties.text('sasl.password')]
+  if (mechanism && username && password) return { mechanism, username, password }
+  return wrong('SASL needs --user, or sasl.mechanism and a sasl.jaas.config with a username and a password')
+}
+
+/** The options of node:tls. @param {{ ca?: string }} values @param {Properties} properties */
+export function tlsOf({ ca }, properties, prefix = 'ssl') {
+  /** @param {string} name @param {string | false | undefined} keyPassword */
+  function store(name, keyPassword) {
+    const [bytes, password] = [properties.file(`${name}.location`), properties.text(`${name}.password`)]
+    // The contents tell the type.
+    properties.choice(`${name}.type`, ['JKS', 'PKCS12', 'PEM'])
+    return bytes && checked(`${name}.location`, () => pemOfStore(bytes, password, keyPassword))
+  }
+  const trusted = ca
+    ? fileOf('--ca', ca)
+    : (store(`${prefix}.truststore`, false) ??
+      properties.text(`${prefix}.truststore.certificates`) ??
+      properties.file(`${prefix}.ca.location`))
+  const source = ca ? '--ca' : `${prefix}.truststore`
+  const keyPassword = properties.text(`${prefix}.key.password`)
+  const own = store(`${prefix}.keystore`, keyPassword)
+  return {
+    ...(trusted !== undefined && {
+      ca: checked(source, () => certificatesIn(String(trusted))).join('') || wrong(`${source}: has no certificate`),
+    }),
+    ...(own !== undefined &&
+      (pairIn(own, keyPassword) ?? wrong(`${prefix}.keystore: has no readable key with a certificate`))),
+    ...(properties.text(`${prefix}.endpoint.identification.algorithm`) === '' && {
+      checkServerIdentity: () => undefined,
+    }),
+  }
+}

@@ -1,0 +1,154 @@
+// `npx tabmq consume`, after Kafka's ConsoleConsumer.
+import { once } from 'node:events'
+import { topicOf } from '../../../base/index.js'
+import { connect } from './connection.js'
+import { formatterOf } from './formatting.js'
+import { ending, print, warn } from './output.js'
+import { Properties } from './properties.js'
+import { configsOf } from './topics.js'
+import { integerOf, oneOf, patternOf, wrong } from './usage.js'
+
+/**
+ * @typedef {import('./usage.js').ValuesOf<typeof import('./flags.js').CONSUME>} Values
+ * @typedef {ReturnType<typeof planOf>} Plan
+ */
+
+/** Lines are collected up to this size, then printed and counted as consumed together. */
+const WRITE_BYTES = 1 << 15
+/** Java's default. It is how long the output's reader may pause before the consumer leaves its group. */
+const POLL_INTERVAL_MS = 300_000
+const PING_MS = 5000
+
+/** @param {Values} values */
+export async function consume(values) {
+  const properties = new Properties(values)
+  const plan = planOf(values, properties)
+  const format = await formatterOf(values, properties)
+  const kafka = await connect(values, properties, 'console-consumer')
+  const admin = kafka.admin({ signal: ending.signal })
+  const known = await existingTopics(admin, plan)
+  const topics = plan.topic ? [plan.topic] : known
+  // Whatever a missing topic gets is new.
+  const from = known.length > 0 ? plan.from : 'earliest'
+  const consumer = kafka.consumer({ ...plan.options, ...(plan.group ?? { topic: topics[0], from }) })
+  await consumer.subscribe({ topics, fromBeginning: from !== 'latest' })
+  // The client does not tell a record's kind of timestamp. A user may be allowed to read a topic but not its configs.
+  const configs = properties.isOn('print.timestamp') ? await configsOf(admin, known).catch(() => null) : null
+  const ping = () => kafka.admin({ timeout: PING_MS }).listTopics()
+  await printRecords(consumer, plan, ping, ({ topic, partition }) => {
+    const source = { topic, partition, timestampType: configs?.get(topic)?.['message.timestamp.type'] ?? 'CreateTime' }
+    return (message) => format(source, message)
+  })
+}
+
+/** @param {Values} values @param {Properties} properties */
+function planOf(values, properties) {
+  oneOf(values, ['topic', 'include'])
+  for (const pair of [
+    ['partition', 'include'],
+    ['partition', 'group'],
+    ['offset', 'from-beginning'],
+  ])
+    oneOf(values, pair, '')
+  if (values.offset && !values.partition) wrong('--offset: needs --partition')
+  const from =
+    values.offset?.toLowerCase() ??
+    (values['from-beginning']
+      ? 'earliest'
+      : (properties.choice('auto.offset.reset', ['earliest', 'latest']) ?? 'latest'))
+  if (!/^(earliest|latest|\d{1,15})$/.test(from)) wrong('--offset: must be a number, earliest or latest')
+  const groupId = values.partition ? undefined : (values.group ?? properties.text('group.id'))
+  const max = integerOf('--max-messages', values['max-messages'], -1) ?? -1
+  return {
+    topic: values.topic && topicOf(values.topic, '--topic'),
+    pattern: values.include ? patternOf('--include', values.include) : undefined,
+    partition: integerOf('--partition', values.partition),
+    from,
+    max: max < 0 ? Infinity : max,
+    timeoutMs: integerOf('--timeout-ms', values['timeout-ms']),
+    autoCommit: Boolean(groupId) && properties.isOn('enable.auto.commit', true),
+    options: {
+      isolationLevel:
+        properties.choice('isolation.level', ['read_committed', 'read_uncommitted']) ?? 'read_uncommitted',
+      allowAutoTopicCreation: properties.isOn('allow.auto.create.topics', true),
+    },
+    group: groupId
+      ? {
+          groupId,
+          groupInstanceId: properties.text('group.instance.id'),
+          groupProtocol: properties.choice('group.protocol', ['classic', 'consumer']),
+          sessionTimeout: properties.integer('session.timeout.ms'),
+          maxPollInterval: properties.integer('max.poll.interval.ms') ?? POLL_INTERVAL_MS,
+        }
+      : undefined,
+  }
+}
+
+/** @param {import('../../../index.js').Admin} admin @param {Plan} plan */
+async function existingTopics(admin, { topic, pattern, partition }) {
+  const { topics } = await admin.describeTopics()
+  const found = topics.filter(({ name, internal }) => name === topic || (!internal && pattern?.test(name)))
+  if (partition !== undefined && partition >= (found[0]?.partitions.length ?? 0))
+    throw new Error(`There is no topic '${topic}' with a partition ${partition}.`)
+  if (found.length === 0 && pattern) throw new Error('No topic matches --include.')
+  if (found.length === 0) warn(`topic '${topic}' does not exist yet`)
+  return found.map(({ name }) => name)
+}
+
+/**
+ * @param {import('../../../index.js').Consumer} consumer @param {Plan} plan @param {() => Promise<unknown>} ping
+ * @param {(batch: import('../../../index.js').Batch) => (message: import('./formatting.js').Message) => Promise<Uint8Array[]>} formatFor
+ */
+async function printRecords(consumer, { partition, max, timeoutMs, autoCommit }, ping, formatFor) {
+  let count = 0
+  let isPrinting = false
+  /** @type {Error | undefined} */ let failure
+  /** @type {NodeJS.Timeout | undefined} */ let idle
+  /** @param {Error} [error] */
+  function end(error) {
+    if (!ending.signal.aborted) failure = error
+    ending.abort()
+  }
+
+  /** @param {import('../../../index.js').EachBatchPayload} payload */
+  async function eachBatch({ batch, resolveOffset, isStale, pause }) {
+    if (ending.signal.aborted || batch.partition !== (partition ?? batch.partition)) return void pause()
+    const format = formatFor(batch)
+    const messages = batch.messages.slice(0, max - count)
+    const pieces = []
+    let [bytes, lines] = [0, 0]
+    isPrinting = true
+    for (const message of messages) {
+      for (const piece of await format(message)) {
+        pieces.push(piece)
+        bytes += piece.length
+      }
+      lines++
+      if (bytes < WRITE_BYTES && message !== messages.at(-1)) continue
+      if (isStale()) break
+      await print(Buffer.concat(pieces.splice(0), bytes))
+      resolveOffset(message.offset)
+      count += lines
+      bytes = lines = 0
+    }
+    isPrinting = false
+    idle?.refresh()
+    if (count >= max) end()
+  }
+
+  ending.signal.throwIfAborted()
+  const ended = once(ending.signal, 'abort')
+  consumer.on(consumer.events.CRASH, ({ payload }) => end(payload.error))
+  consumer
+    .run({ autoCommit, eachBatchAutoResolve: false, eachBatch: (payload) => eachBatch(payload).catch(end) })
+    .then(() => {
+      if (max === 0) end()
+      // The silence of a cluster that is down does not mean that all records were read.
+      const endIfIdle = (before = count) => ping().then(() => isPrinting || count > before || end(), end)
+      if (timeoutMs !== undefined) idle = setTimeout(() => isPrinting || endIfIdle(), timeoutMs)
+    }, end)
+  await ended
+  await consumer.disconnect()
+  console.error(`Processed a total of ${count} messages`)
+  if (failure) throw failure
+}

@@ -1,0 +1,76 @@
+// Finds the schema with which a key or value is sent, by the properties of Confluent's console producers.
+import { textOf } from '../../config/text-files.js'
+import { Registry } from './registry.js'
+import { checked, wrong } from './usage.js'
+
+/** @typedef {(json: string) => Uint8Array} Encode */
+
+/**
+ * Checks the properties at once. The returned function asks the registry; there is none without a schema.
+ * @param {'key' | 'value'} part @param {string} topic @param {{ ca?: string }} values
+ * @param {import('./properties.js').Properties} properties @returns {(() => Promise<Encode>) | undefined}
+ */
+export function encoderOf(part, topic, values, properties) {
+  const serializer = properties.text(`${part}.serializer`)
+  const isPlain = /(String|ByteArray)Serializer$/.test(serializer ?? '')
+  if (serializer && !isPlain && !/Kafka(Avro|Protobuf|JsonSchema)Serializer$/.test(serializer))
+    wrong(`${part}.serializer: only text, Avro, Protobuf and JSON Schema can be sent`)
+  const file = properties.file(`${part}.schema.file`)
+  const schema = file ? textOf(file) : properties.text(`${part}.schema`)
+  if (!file && /^\S+\.(avsc|proto|json)$/i.test(schema ?? ''))
+    wrong(`${part}.schema: must be a schema's text. For a file, set ${part}.schema.file`)
+  const id = schema === undefined ? properties.integer(`${part}.schema.id`) : undefined
+  // Most topics have no subject for their keys.
+  const mayUseLatest = !isPlain && (part === 'value' || serializer || properties.isOn('parse.key'))
+  const usesLatest = id === undefined && mayUseLatest && properties.isOn('use.latest.version')
+  if (schema === undefined && id === undefined && !usesLatest) {
+    // Plain text would break the topic's consumers.
+    const wantsOne = !isPlain && (serializer || (part === 'value' && properties.text('schema.registry.url')))
+    if (!wantsOne) return undefined
+    wrong(
+      `Set the property ${part}.schema, ${part}.schema.file, ${part}.schema.id or use.latest.version=true. For plain text, set ${part}.serializer=StringSerializer`,
+    )
+  }
+  if (!/^$|\bTopicNameStrategy$/.test(properties.text(`${part}.subject.name.strategy`) ?? ''))
+    wrong(`${part}.subject.name.strategy: only TopicNameStrategy is supported. Use ${part}.schema.id instead`)
+  const subject = `${topic}-${part}`
+  const message = properties.text(`${part}.schema.full.name`)
+  const registers = ['auto.register', 'auto.register.schemas'].every((name) => properties.isOn(name, true))
+  const own = schema !== undefined &&
+    (registers || !usesLatest) && {
+      schema,
+      schemaType: properties.choice('schema.type', ['AVRO', 'PROTOBUF', 'JSON']) ?? typeOf(schema),
+      references: checked(`${part}.refs`, () => JSON.parse(properties.text(`${part}.refs`) ?? '[]')),
+    }
+  const registry = new Registry(values, properties)
+
+  async function find() {
+    const codec = await registry.openCodec()
+    if (!own) return codec.load(id === undefined ? { subject } : { id })
+    if (registers) return codec.register(subject, own)
+    const response = await registry.fetch(`/subjects/${encodeURIComponent(subject)}`, {
+      method: 'POST',
+      body: JSON.stringify(own),
+    })
+    const answer = JSON.parse(await response.text())
+    if (response.status !== 200) throw new Error(answer.message)
+    return codec.load({ id: answer.id })
+  }
+  return async () => {
+    const found = await find().catch((error) => {
+      throw (
+        registry.failure ??
+        new Error(`The ${part}'s ${own ? `${own.schemaType} ` : ''}schema can't be used: ${error.message}`)
+      )
+    })
+    return (json) => found.encode(json, { message })
+  }
+}
+
+/** Confluent has a script for each type, so tutorials pass none. @param {string} schema */
+function typeOf(schema) {
+  // An Avro file may begin with a licence in a comment.
+  if (!/^\s*["{[]/.test(schema.replace(/\/\/.*|\/\*[^]*?(\*\/|$)/g, ''))) return 'PROTOBUF'
+  if (/"type"\s*:\s*"(record|enum|fixed|map)"/.test(schema)) return 'AVRO'
+  return /"(\$schema|\$ref|properties|(one|any|all)Of)"\s*:|"(object|integer|number)"/.test(schema) ? 'JSON' : 'AVRO'
+}

@@ -1,0 +1,205 @@
+// The console tools and their flags, which follow those of Kafka's scripts.
+import { help, login, mechanism, repeated, single, toggle, under } from '../flag-kinds.js'
+
+/** @template {object} T @param {T} flag @param {string[]} aliases the names in other versions of Kafka */
+const also = (flag, ...aliases) => ({ ...flag, aliases })
+
+/** @param {string} [client] begins the flags' names before Kafka 4.2 */
+const connecting = (client) => ({
+  'bootstrap-server': under(
+    'Connecting',
+    also(single('HOST:PORT', 'One or more brokers, separated by commas (default: `localhost:9092`).'), 'broker-list'),
+  ),
+  user: login('Logs in.', 'TABMQ_PASSWORD'),
+  mechanism,
+  tls: toggle('Connects with TLS.'),
+  ca: single('FILE', 'Trusts this PEM certificate. Implies `--tls`.'),
+  'command-config': {
+    ...single(
+      'FILE',
+      "Reads a client's properties, such as `security.protocol`, `sasl.jaas.config` and `ssl.truststore.location`. Flags override them. Each property that has no effect gets a warning.",
+    ),
+    ...(client && { aliases: [`${client}.config`] }),
+  },
+  'command-property': {
+    ...repeated('NAME=VALUE', 'Sets one such property.'),
+    ...(client && { aliases: [`${client}-property`] }),
+  },
+  help,
+})
+
+const json = toggle('Prints the result as JSON.')
+const registry = single(
+  'URL',
+  'The schema registry, like the property `schema.registry.url`. Put its login into the URL or into `basic.auth.user.info`. For a private CA, set `schema.registry.ssl.truststore.location`.',
+)
+const maxMessages = single('N', 'Ends after this many messages.')
+const IN_PIPES =
+  'A terminal gets control characters and binary data as escapes, while a pipe or file gets the bytes unchanged. Whatever a pipe has accepted counts as printed, so use `--max-messages` instead of `head` to take an exact number.'
+
+const exits = {
+  0: 'The command succeeded, or the reader of its output has ended.',
+  1: 'The command failed.',
+  2: 'A flag or property is invalid.',
+  '129, 130, 143': 'The command was interrupted by SIGHUP, Ctrl-C or SIGTERM.',
+}
+
+export const TOPICS = {
+  summary: 'Lists, creates, describes, alters and deletes topics, like `kafka-topics`.',
+  usage: 'npx tabmq topics [--list | --create | --describe | --alter | --delete] [options]',
+  details: 'For example: `npx tabmq topics --create --topic orders --partitions 3`',
+  flags: {
+    list: toggle('Prints the names of topics. This is the default.'),
+    create: toggle('Creates a topic.'),
+    describe: toggle('Prints the configs and partitions of topics.'),
+    alter: toggle('Adds partitions.'),
+    delete: toggle('Deletes topics.'),
+    topic: single(
+      'NAME',
+      'A topic, or a regular expression. An expression alters or deletes neither internal topics nor `_schemas`.',
+    ),
+    partitions: single('N', 'The number of partitions.'),
+    'replication-factor': single('N', 'The number of replicas of a new topic.'),
+    'replica-assignment': single('LIST', "The brokers of a new topic's partitions, such as `1:2,2:3`."),
+    config: repeated('NAME=VALUE', 'A config of a new topic.'),
+    'if-not-exists': toggle('Succeeds if the topic exists already.'),
+    'if-exists': toggle('Succeeds if the topic is missing.'),
+    'exclude-internal': toggle('Leaves out internal topics.'),
+    'under-replicated-partitions': toggle('Describes only partitions with a replica that is not in sync.'),
+    'unavailable-partitions': toggle('Describes only partitions without a leader.'),
+    'topics-with-overrides': toggle('Describes only topics with changed configs.'),
+    json,
+    ...connecting(),
+  },
+  exits,
+}
+
+export const PRODUCE = {
+  summary: 'Sends each line of its input to a topic, like `kafka-console-producer`.',
+  usage: 'npx tabmq produce --topic NAME [options]',
+  details: [
+    'A line ends with LF or CRLF, and blank lines between JSON values are skipped. The command stops at the first invalid line, and says which lines were sent.',
+    'These properties split a line: `parse.key`, `key.separator`, `parse.headers`, `headers.delimiter`, `headers.separator`, `headers.key.separator`, `null.marker` and `ignore.error`.',
+    'To encode JSON as `kafka-avro-console-producer` and its siblings do, set `value.schema`, `value.schema.file`, `value.schema.id` or `use.latest.version=true`. The subject is `TOPIC-value`, and the default registry is `http://localhost:8081`. There are also `value.refs`, `value.schema.full.name` for a Protobuf message, the same properties for `key`, and `auto.register`.',
+  ].join('\n'),
+  flags: {
+    topic: single('NAME', 'The topic.'),
+    property: also(repeated('NAME=VALUE', 'Sets a property.'), 'reader-property'),
+    'reader-config': single('FILE', 'Reads properties from a file.'),
+    json: toggle(
+      'Reads the key, value and headers from lines such as `{"key":"a","value":"b"}`, as `consume --json` prints them.',
+    ),
+    registry,
+    'schema-type': single(
+      'TYPE',
+      "`avro`, `protobuf` or `json`. By default the schema's text decides, and Avro wins a tie.",
+    ),
+    'compression-codec': single('NAME', '`none` (default), `gzip`, `snappy`, `lz4` or `zstd`.'),
+    'request-required-acks': single('N', '`all` (default), `-1` or `1`.'),
+    sync: toggle('Sends one line at a time.'),
+    ...connecting('producer'),
+  },
+  exits,
+}
+
+export const CONSUME = {
+  summary: 'Prints the records of a topic, like `kafka-console-consumer`.',
+  usage: 'npx tabmq consume --topic NAME [--from-beginning] [options]',
+  details: [
+    IN_PIPES,
+    'These properties shape a line: `print.timestamp`, `print.partition`, `print.offset`, `print.headers`, `print.key`, `print.value`, `print.schema.ids`, `key.separator`, `line.separator`, `headers.separator`, `schema.id.separator` and `null.literal`.',
+    "With a registry, Avro, Protobuf and JSON Schema records are printed as JSON. A record that can't be decoded is printed as bytes, and the reason goes to stderr.",
+  ].join('\n'),
+  flags: {
+    topic: single('NAME', 'The topic.'),
+    include: also(single('PATTERN', 'Reads the topics that match this regular expression at the start.'), 'whitelist'),
+    'from-beginning': toggle('Begins with the first record, unless the group has an offset.'),
+    group: single('NAME', 'Joins this group, and commits what was printed. By default there is no group.'),
+    partition: single('N', 'Reads only this partition.'),
+    offset: single('OFFSET', 'Where to begin in that partition: a number, `earliest` or `latest`.'),
+    'max-messages': maxMessages,
+    'timeout-ms': single('MS', 'Ends when no record has come for this long.'),
+    'isolation-level': single('LEVEL', '`read_uncommitted` (default) or `read_committed`.'),
+    property: also(repeated('NAME=VALUE', 'Sets a property.'), 'formatter-property'),
+    'formatter-config': single('FILE', 'Reads properties from a file.'),
+    json: toggle(
+      'Prints each record as a line of JSON. Bytes that are not UTF-8 are in `keyBase64` and `valueBase64`.',
+    ),
+    registry,
+    'key-deserializer': single(
+      'CLASS',
+      "Kafka's class, or just `String`, `Short`, `Integer`, `Long`, `Float` or `Double`.",
+    ),
+    'value-deserializer': single('CLASS', 'The same for values.'),
+    formatter: single('CLASS', "Kafka's default formatter, or Confluent's for Avro, Protobuf or JSON Schema."),
+    'skip-message-on-error': toggle("Leaves out the records that can't be decoded."),
+    ...connecting('consumer'),
+  },
+  exits,
+}
+
+export const GROUPS = {
+  summary: 'Lists, describes, deletes and resets consumer groups, like `kafka-consumer-groups`.',
+  usage: 'npx tabmq groups [--list | --describe | --delete | --reset-offsets] [options]',
+  details: 'For example: `npx tabmq groups --describe --group billing`',
+  flags: {
+    list: toggle('Prints the names of groups. This is the default.'),
+    describe: toggle('Prints the offsets, members or state of groups.'),
+    delete: toggle('Deletes groups that have no members.'),
+    'reset-offsets': toggle('Sets the offsets of groups that have no members.'),
+    group: repeated('NAME', 'A group.'),
+    'all-groups': toggle('Selects all consumer groups.'),
+    offsets: toggle('Describes the offsets and the lag. This is the default.'),
+    members: toggle('Describes the members.'),
+    verbose: toggle("Adds the members' partitions."),
+    state: toggle('Lists or describes the state.'),
+    json,
+    topic: under(
+      'Resetting offsets',
+      repeated('NAME[:PARTITIONS]', 'A topic, or some partitions such as `orders:0,1`.'),
+    ),
+    'all-topics': toggle('Selects all partitions for which the group has offsets.'),
+    'to-earliest': toggle('Moves to the first record.'),
+    'to-latest': toggle('Moves to the end.'),
+    'to-current': toggle('Keeps the committed offset, or else moves to the end.'),
+    'to-offset': single('N', 'Moves to this offset.'),
+    'shift-by': single('N', 'Moves by this number, which may be negative.'),
+    'to-datetime': single('TIME', 'Moves to a time such as `2026-01-31T12:00:00.000`, by default in UTC.'),
+    'by-duration': single('DURATION', 'Moves to a time this long ago, such as `PT15M`.'),
+    'dry-run': toggle('Only prints the new offsets. This is the default.'),
+    execute: toggle('Commits the new offsets.'),
+    ...connecting(),
+  },
+  exits,
+}
+
+export const QUEUES = {
+  summary: 'Lists queues, and sends to or reads from one.',
+  usage: 'npx tabmq queues [--list | --send QUEUE | --read QUEUE] [options]',
+  details: `The cluster needs \`--management-port\` for the list, and \`--amqp-port\` for messages.\n${IN_PIPES}`,
+  flags: {
+    list: toggle('Prints the queues with their numbers of messages and consumers. This is the default.'),
+    send: single('QUEUE', 'Sends each line of the input as a persistent message.'),
+    create: toggle('Creates that queue if it is missing.'),
+    read: single('QUEUE', 'Prints messages until the queue is empty, and removes each one that was printed.'),
+    keep: toggle('Returns the messages to the queue at the end. They then count as redelivered.'),
+    follow: toggle('Waits for more messages.'),
+    'max-messages': maxMessages,
+    json: toggle('Prints JSON. With `--send`, reads only `value` or `valueBase64` from each line of JSON.'),
+    property: repeated('NAME=VALUE', 'Sets a property for schemas, as in `produce` and `consume`.'),
+    registry,
+    url: under(
+      'Connecting',
+      single(
+        'URL',
+        'The server, login and virtual host (default: `amqp://guest:guest@localhost:5672`). If the URL has a user but no password, the password is read from `TABMQ_AMQP_PASSWORD`.',
+      ),
+    ),
+    'management-url': single('URL', "The management API. If AMQP uses its standard port, the default is the API's."),
+    ca: single('FILE', 'Trusts this PEM certificate for `amqps://` and `https://`.'),
+    help,
+  },
+  exits,
+}
+
+export const TOOLS = { topics: TOPICS, produce: PRODUCE, consume: CONSUME, groups: GROUPS, queues: QUEUES }

@@ -1,0 +1,89 @@
+// Makes a line of output of a record.
+import { decoderOf, membersOf, shownOf, undecoded } from './decoding.js'
+import { escapedJson, forOutput, warn } from './output.js'
+import { wrong } from './usage.js'
+
+/**
+ * @typedef {import('../../../index.js').KafkaMessage} Message
+ * @typedef {import('./decoding.js').Decoded} Decoded
+ * @typedef {{ topic: string, partition: number, timestampType: string }} Source
+ * @typedef {(source: Source, message: Message, key: Decoded, value: Decoded) => Uint8Array[]} Layout
+ */
+
+/** @param {import('./consume.js').Values} values @param {import('./properties.js').Properties} properties */
+export async function formatterOf(values, properties) {
+  if (values.formatter && !/\b(Default|Avro|Protobuf|JsonSchema)MessageFormatter$/.test(values.formatter))
+    wrong('--formatter: this class is not supported')
+  /** @param {'key' | 'value'} part */
+  const open = (part) =>
+    values.json || properties.isOn(`print.${part}`, part === 'value') ? decoderOf(part, values, properties) : undecoded
+  const [decodeKey, decodeValue] = [await open('key'), await open('value')]
+  const layout = values.json ? jsonLayout : textLayout(properties)
+  /** @param {Source} source @param {Message} message */
+  return async (source, message) => {
+    const key = await decodeKey(message.key, lastOf(message.headers.__key_schema_id))
+    const value = await decodeValue(message.value, lastOf(message.headers.__value_schema_id))
+    if (key.error || value.error) {
+      const place = `offset ${message.offset} of ${source.topic}-${source.partition}`
+      for (const [part, { error }] of Object.entries({ key, value }))
+        if (error) warn(`the ${part} at ${place} can't be decoded: ${error}`)
+      if (values['skip-message-on-error']) return []
+    }
+    return layout(source, message, key, value)
+  }
+}
+
+/** @param {Message['headers'][string]} header */
+const lastOf = (header) => (Array.isArray(header) ? header.at(-1) : header) ?? undefined
+
+/** @param {Message} message */
+const headersOf = ({ headers }) =>
+  Object.entries(headers).flatMap(([name, all]) => [all].flat().map((bytes) => ({ name, bytes: bytes ?? null })))
+
+/** @type {Layout} */
+function jsonLayout({ topic, partition }, message, key, value) {
+  const headers = headersOf(message).map(
+    (header) => `{"key":${JSON.stringify(header.name)},${membersOf('value', header)}}`,
+  )
+  const place = `"topic":${JSON.stringify(topic)},"partition":${partition},"offset":${message.offset},"timestamp":${message.timestamp}`
+  const line = `{${place},${membersOf('key', key)},${membersOf('value', value)},"headers":[${headers}]}`
+  return [Buffer.from(`${escapedJson(line)}\n`)]
+}
+
+/** The format of Kafka's DefaultMessageFormatter. @param {import('./properties.js').Properties} properties @returns {Layout} */
+function textLayout(properties) {
+  /** @param {string} name @param {string} fallback */
+  const bytesOf = (name, fallback) => Buffer.from(properties.exact(name) ?? fallback)
+  const [between, end] = [bytesOf('key.separator', '\t'), bytesOf('line.separator', '\n')]
+  const [betweenHeaders, nothing] = [bytesOf('headers.separator', ','), bytesOf('null.literal', 'null')]
+  const beforeId = properties.isOn('print.schema.ids') && bytesOf('schema.id.separator', '\t')
+  /** @param {Decoded} decoded */
+  const contents = (decoded) =>
+    beforeId
+      ? [shownOf(decoded) ?? nothing, beforeId, Buffer.from(String(decoded.schemaId ?? nothing))]
+      : [shownOf(decoded) ?? nothing]
+  /** @type {Record<string, Layout>} */
+  const fields = {
+    timestamp: ({ timestampType }, { timestamp }) => [Buffer.from(`${timestampType}:${timestamp}`)],
+    partition: ({ partition }) => [Buffer.from(`Partition:${partition}`)],
+    offset: (_, { offset }) => [Buffer.from(`Offset:${offset}`)],
+    headers(_, message) {
+      const pieces = headersOf(message).flatMap((one) => [
+        betweenHeaders,
+        forOutput(Buffer.from(`${one.name}:`)),
+        shownOf(one) ?? nothing,
+      ])
+      return [pieces.length > 0 ? Buffer.concat(pieces.slice(1)) : Buffer.from('NO_HEADERS')]
+    },
+    key: (_, _message, key) => contents(key),
+    value: (_, _message, _key, value) => contents(value),
+  }
+  const printed = Object.entries(fields).flatMap(([name, field]) =>
+    properties.isOn(`print.${name}`, name === 'value') ? field : [],
+  )
+  return (...record) => {
+    const pieces = []
+    for (const field of printed) pieces.push(...field(...record), field === printed.at(-1) ? end : between)
+    return pieces
+  }
+}

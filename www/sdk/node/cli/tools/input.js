@@ -1,0 +1,80 @@
+// Sends the lines of stdin. It reads on only when the earlier lines are acknowledged, so it can tell what was sent.
+import { addAbortSignal } from 'node:stream'
+import { ending } from './output.js'
+
+const [LF, CR] = [10, 13]
+const LINE_BYTES_MAX = 64 << 20
+/** A longer line is sent by itself, so that a refusal of its size names it. */
+const LONG_BYTES = 1 << 16
+
+const isSpace = (/** @type {number} */ byte) => byte === 32
+
+/**
+ * @template Message @param {(line: Buffer) => Message} parse @param {(messages: Message[]) => Promise<unknown>} send
+ * @param {number} linesMax of one call of `send` @param {boolean} isJson if so, a blank line is no message
+ */
+export async function sendLines(parse, send, linesMax, isJson) {
+  let sent = 0
+  /** @type {(Message | null)[]} */ const waiting = []
+  /** @param {string} what @param {Error} cause */
+  function failure(what, cause) {
+    const before = ['No line was', 'Line 1 was'][sent] ?? `Lines 1 to ${sent} were`
+    return new Error(`${what}: ${cause.message.replace(/\.$/, '')}. ${before} sent before that, and none after it.`)
+  }
+  async function flush() {
+    const count = waiting.length
+    if (count === 0) return
+    ending.signal.throwIfAborted()
+    const messages = waiting.splice(0).filter((message) => message !== null)
+    if (messages.length > 0)
+      await send(messages).catch((error) => {
+        if (count === 1) throw failure(`Line ${sent + 1} was not acknowledged`, error)
+        throw failure(
+          `Lines ${sent + 1} to ${sent + count} were not all acknowledged, though some may be stored`,
+          error,
+        )
+      })
+    sent += count
+  }
+  const prompt = () => process.stdin.isTTY && process.stderr.write('>')
+
+  prompt()
+  for await (const lines of linesOf(addAbortSignal(ending.signal, process.stdin))) {
+    for (const line of lines) {
+      try {
+        if (line.length > LINE_BYTES_MAX) throw new Error(`it has more than ${LINE_BYTES_MAX} bytes`)
+        waiting.push(isJson && line.every(isSpace) ? null : parse(line))
+      } catch (error) {
+        await flush()
+        throw failure(`Line ${sent + 1} is invalid`, error)
+      }
+      if (waiting.length >= linesMax || line.length > LONG_BYTES) await flush()
+    }
+    await flush()
+    prompt()
+  }
+}
+
+/** Yields the lines that end in each chunk, and stops within one that is too long. @param {AsyncIterable<Buffer>} input */
+async function* linesOf(input) {
+  /** @type {Buffer[]} */ const begun = []
+  let begunBytes = 0
+  try {
+    for await (const chunk of input) {
+      const lines = []
+      let start = 0
+      for (let end; (end = chunk.indexOf(LF, start)) >= 0; start = end + 1) {
+        const last = chunk.subarray(start, end)
+        const line = begun.length > 0 ? Buffer.concat([...begun.splice(0), last]) : last
+        lines.push(line.at(-1) === CR ? line.subarray(0, -1) : line)
+        begunBytes = 0
+      }
+      begun.push(chunk.subarray(start))
+      yield lines
+      if ((begunBytes += chunk.length - start) > LINE_BYTES_MAX) break
+    }
+  } catch (error) {
+    throw ending.signal.reason ?? error
+  }
+  if (begunBytes > 0) yield [Buffer.concat(begun)]
+}

@@ -1,0 +1,81 @@
+// What the console tools print. Only the contents of messages can reach a pipe unescaped, and nothing reaches a terminal so.
+import { isUtf8 } from 'node:buffer'
+
+/** Control characters, and those that break or reorder a line. */
+const UNSAFE = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu
+
+/** Aborted by a signal, and when the output is closed. */
+export const ending = new AbortController()
+
+/** @param {string} character @param {number} digits */
+const hex = (character, digits) => character.charCodeAt(0).toString(16).padStart(digits, '0')
+/** @param {string} character */
+const escape = (character) => (character <= '\xff' ? `\\x${hex(character, 2)}` : `\\u${hex(character, 4)}`)
+
+/** @param {unknown} text */
+export const escaped = (text) => String(text).replace(UNSAFE, escape)
+
+/** @param {string} json without line breaks or tabs between its tokens */
+export const escapedJson = (json) => json.replace(UNSAFE, (character) => `\\u${hex(character, 4)}`)
+
+/** @param {Uint8Array} bytes */
+export const bufferOf = ({ buffer, byteOffset, length }) => Buffer.from(buffer, byteOffset, length)
+
+/** A part of a message as stdout may get it. @param {Uint8Array} bytes */
+export function forOutput(bytes) {
+  if (!process.stdout.isTTY) return bytes
+  if (!isUtf8(bytes))
+    return Buffer.from(
+      bufferOf(bytes)
+        .toString('latin1')
+        .replace(/[^ -~]/g, escape),
+    )
+  return Buffer.from(String(bufferOf(bytes)).replace(UNSAFE, (one) => ('\t\n'.includes(one) ? one : escape(one))))
+}
+
+/** @param {string} sentence */
+export const say = (sentence) => console.error(`tabmq: ${escaped(sentence)}`)
+/** @param {string} sentence */
+export const warn = (sentence) => say(`warning: ${sentence}`)
+
+/** Resolves when the system has taken all of the data. @param {string | Uint8Array} data @returns {Promise<void>} */
+export function print(data) {
+  const { signal } = ending
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted()
+    const giveUp = () => reject(signal.reason)
+    signal.addEventListener('abort', giveUp)
+    process.stdout.write(data, (error) => {
+      if (error) return ending.abort(error)
+      signal.removeEventListener('abort', giveUp)
+      resolve()
+    })
+  })
+}
+
+/** @param {{ json?: boolean }} values @param {unknown} result for `--json` @param {string[]} lines escaped */
+export const report = ({ json }, result, lines) =>
+  print((json ? [escapedJson(JSON.stringify(result))] : lines).map((line) => `${line}\n`).join(''))
+
+/**
+ * The lines of a table in Kafka's layout. The column `logEndOffset` has the heading LOG-END-OFFSET.
+ * @template {string} Column @param {Column[]} columns @param {Record<NoInfer<Column>, unknown>[]} rows
+ */
+export function tableOf(columns, rows) {
+  const headings = columns.map((name) =>
+    name
+      .replace(/(.*)Count$/, '#$1s')
+      .replace(/[A-Z]/g, '-$&')
+      .toUpperCase(),
+  )
+  const cells = [headings, ...rows.map((row) => columns.map((name) => escaped(row[name] ?? '') || '-'))]
+  const widths = columns.map((name, at) =>
+    cells.reduce((width, row) => Math.max(width, row[at].length), name === 'partition' ? 10 : 15),
+  )
+  return cells.map((row) =>
+    row
+      .map((cell, at) => cell.padEnd(widths[at]))
+      .join(' ')
+      .trimEnd(),
+  )
+}

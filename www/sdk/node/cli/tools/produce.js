@@ -1,0 +1,47 @@
+// `npx tabmq produce`, after Kafka's ConsoleProducer.
+import { Partitioners } from '../../../index.js'
+import { topicOf } from '../../../base/index.js'
+import { connect } from './connection.js'
+import { encoderOf } from './encoding.js'
+import { sendLines } from './input.js'
+import { warn } from './output.js'
+import { parseJson, textParser } from './parsing.js'
+import { Properties } from './properties.js'
+import { wrong } from './usage.js'
+
+const CODECS = /** @type {const} */ ({ none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 })
+const DELIVERY_MS = 30_000
+
+/** @param {import('./usage.js').ValuesOf<typeof import('./flags.js').PRODUCE>} values */
+export async function produce(values) {
+  const topic = topicOf(values.topic ?? wrong('Add --topic'), '--topic')
+  const properties = new Properties(values)
+  const parse = values.json ? parseJson : textParser(properties)
+  const openKey = values.json || properties.isOn('parse.key') ? encoderOf('key', topic, values, properties) : undefined
+  const openValue = encoderOf('value', topic, values, properties)
+  const askedAcks = properties.choice('acks', ['all', '-1', '0', '1'])
+  if (askedAcks === '0') warn('acks=0 is treated as 1, so that the command knows when all lines are sent')
+  const acks = askedAcks === '0' || askedAcks === '1' ? 1 : -1
+  const compression = CODECS[properties.choice('compression.type', ['none', 'gzip', 'snappy', 'lz4', 'zstd']) ?? 'none']
+  const isRoundRobin = properties.choice('partitioner.class', [
+    'org.apache.kafka.clients.producer.RoundRobinPartitioner',
+  ])
+  const options = {
+    idempotent: properties.isOn('enable.idempotence', acks === -1),
+    deliveryTimeout: properties.integer('delivery.timeout.ms') ?? DELIVERY_MS,
+    ...(isRoundRobin && { createPartitioner: Partitioners.RoundRobinPartitioner }),
+  }
+  const producer = (await connect(values, properties, 'console-producer')).producer(options)
+  const encoders = { key: await openKey?.(), value: await openValue?.() }
+  try {
+    await sendLines(
+      (line) => parse(line, encoders),
+      (messages) => producer.send({ topic, messages, acks, compression }),
+      values.sync ? 1 : Infinity,
+      // A blank line can be the marker of a null value.
+      values.json || Boolean(openValue && properties.text('null.marker') !== ''),
+    )
+  } finally {
+    await producer.disconnect()
+  }
+}

@@ -1,0 +1,95 @@
+// The properties of a console tool, from its files and flags. Errors never quote a value, which may be a secret.
+import { Properties as Parser } from 'properties-file/parser'
+import { textOf } from '../../config/text-files.js'
+import { warn } from './output.js'
+import { checked, fileOf, integerOf, pairOf, wrong } from './usage.js'
+
+/** The property for which a flag stands. */
+const OF_FLAGS = {
+  'bootstrap-server': 'bootstrap.servers',
+  registry: 'schema.registry.url',
+  'schema-type': 'schema.type',
+  'compression-codec': 'compression.type',
+  'request-required-acks': 'acks',
+  'isolation-level': 'isolation.level',
+  'key-deserializer': 'key.deserializer',
+  'value-deserializer': 'value.deserializer',
+}
+
+export class Properties {
+  /** @type {Map<string, string>} */ #values = new Map()
+  /** The flags that have set properties. @type {Map<string, string>} */ #flags = new Map()
+  /** @type {Set<string>} */ #used = new Set()
+
+  /** @param {Record<string, unknown>} values of the flags */
+  constructor(values) {
+    const given = (/** @type {string} */ flag) => [values[flag] ?? []].flat().map(String)
+    for (const flag of ['command-config', 'reader-config', 'formatter-config'])
+      for (const path of given(flag)) this.#read(`--${flag}`, textOf(fileOf(`--${flag}`, path)))
+    for (const flag of ['command-property', 'property'])
+      for (const text of given(flag)) this.#values.set(...pairOf(`--${flag}`, text))
+    for (const [flag, name] of Object.entries(OF_FLAGS))
+      for (const text of given(flag)) {
+        this.#values.set(name, text)
+        this.#flags.set(name, `--${flag}`)
+      }
+  }
+
+  /** @param {string} flag @param {string} text */
+  #read(flag, text) {
+    for (const { key, value, startingLineNumber } of checked(flag, () => new Parser(text).getProperties())) {
+      if (!/^[\w.-]+$/.test(key) || !(value || key.includes('.')))
+        wrong(`${flag}: line ${startingLineNumber} is not NAME=VALUE`)
+      this.#values.set(key, value)
+    }
+  }
+
+  /** The name under which the user has set a property. @param {string} name */
+  label(name) {
+    return this.#flags.get(name) ?? name
+  }
+
+  /** A value with its spaces. @param {string} name */
+  exact(name) {
+    this.#used.add(name)
+    return this.#values.get(name)
+  }
+
+  /** @param {string[]} names of one property */
+  text(...names) {
+    return names.map((name) => this.exact(name)?.trim()).find((value) => value !== undefined)
+  }
+
+  /** @template {string} Choice @param {string} name @param {readonly Choice[]} choices */
+  choice(name, choices) {
+    const text = this.text(name)?.toLowerCase()
+    if (text === undefined) return undefined
+    return (
+      choices.find((one) => one.toLowerCase() === text) ??
+      wrong(`${this.label(name)}: must be one of ${choices.join(', ')}`)
+    )
+  }
+
+  /** @param {string} name */
+  isOn(name, fallback = false) {
+    return (this.choice(name, ['true', 'false']) ?? String(fallback)) === 'true'
+  }
+
+  /** @param {string} name */
+  integer(name) {
+    return integerOf(name, this.text(name))
+  }
+
+  /** @param {string} name */
+  file(name) {
+    const path = this.text(name)
+    return path ? fileOf(name, path) : undefined
+  }
+
+  /** Call it when the tool has read all that it understands. */
+  warnOfUnused() {
+    const unused = [...this.#values.keys()].filter((name) => !this.#used.has(name))
+    if (unused.length > 0)
+      warn(`these settings have no effect here: ${unused.map((name) => this.label(name)).join(', ')}`)
+  }
+}

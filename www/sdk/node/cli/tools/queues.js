@@ -1,0 +1,144 @@
+// `npx tabmq queues`. Messages go over AMQP, because the management API would remove them before they are printed.
+import { sleep } from '../../../platform/index.js'
+import { addressOf, apiAddressOf, usualApiAddresses } from '../../migrate/rabbitmq/address.js'
+import { Api, pathOf } from '../../migrate/rabbitmq/api.js'
+import { Connection, NOT_FOUND } from '../../migrate/rabbitmq/connection.js'
+import { decoderOf, membersOf, shownOf } from './decoding.js'
+import { encoderOf } from './encoding.js'
+import { sendLines } from './input.js'
+import { bufferOf, ending, escapedJson, print, report, tableOf, warn } from './output.js'
+import { encoded, parseJson } from './parsing.js'
+import { Properties } from './properties.js'
+import { actionOf, checked, fileOf, integerOf, wrong } from './usage.js'
+
+/**
+ * @typedef {import('./usage.js').ValuesOf<typeof import('./flags.js').QUEUES>} Values
+ * @typedef {import('../../migrate/rabbitmq/address.js').Address} Address
+ * @typedef {(connection: Connection) => Promise<void>} Work
+ */
+
+const POLL_MS = 100
+const LOGIN_MS = 10_000
+const UNCONFIRMED_MAX = 1000
+
+/** @param {Values} values */
+export async function queues(values) {
+  const action = actionOf(values, {
+    list: ['management-url'],
+    send: ['create', 'property', 'registry'],
+    read: ['keep', 'follow', 'max-messages', 'property', 'registry'],
+  })
+  const ca = values.ca && String(fileOf('--ca', values.ca))
+  const address = checked('--url', () => addressOf(values.url ?? 'amqp://localhost', ca))
+  address.password ||=
+    process.env.TABMQ_AMQP_PASSWORD || wrong('--url: has a user, but no password. Set TABMQ_AMQP_PASSWORD')
+  if (address.ignored.length > 0) warn(`these parameters of --url have no effect: ${address.ignored.join(', ')}`)
+  if (action === 'list') return list(values, address)
+
+  const properties = new Properties(values)
+  const work = await (action === 'send' ? sender : reader)(String(values[action]), values, properties)
+  properties.warnOfUnused()
+  // The connection outlasts Ctrl-C, for the last confirms and acknowledgements.
+  const watchers = {
+    signal: new AbortController().signal,
+    log: { warn: () => warn('the server has blocked publishers') },
+  }
+  const connection = await Connection.open(address, address.vhost, watchers, 'tabmq queues').catch(
+    advise('--amqp-port', '--url'),
+  )
+  if (!connection)
+    throw new Error(`Virtual host '${address.vhost}' is missing, or closed to user '${address.username}'.`)
+  connection.isPatient = true
+  await work(connection).finally(() => connection.close())
+}
+
+/** @param {string} portFlag @param {string} urlFlag @returns {(error: Error) => never} */
+const advise = (portFlag, urlFlag) => (error) => {
+  if (error.message.includes('ECONNREFUSED'))
+    error.message += `. Start npx tabmq with ${portFlag}, or name another server with ${urlFlag}`
+  throw error
+}
+
+/** @param {Values} values @param {Address} address */
+async function list(values, address) {
+  const given = values['management-url']
+  const place = given ? apiAddressOf('--management-url', given, address.tls, address) : usualApiAddresses(address)[0]
+  const api = new Api(place ?? wrong('--list: needs --management-url'), ending.signal)
+  await api.logIn(LOGIN_MS).catch(advise('--management-port', '--management-url'))
+  /** @type {Record<string, unknown>[] | undefined} */
+  const found = await api.list(values.url ? pathOf('queues', address.vhost) : 'queues')
+  if (!found) throw new Error(`User '${api.username}' can't list the queues of virtual host '${address.vhost}'.`)
+  const rows = found.map(
+    ({ vhost, name, type, messages_ready: ready, messages_unacknowledged: unacked, consumers }) => ({
+      name,
+      vhost,
+      type,
+      ready,
+      unacked,
+      consumers,
+    }),
+  )
+  return report(values, rows, tableOf(['name', 'vhost', 'type', 'ready', 'unacked', 'consumers'], rows))
+}
+
+/** @param {string} queue @param {Values} values @param {Properties} properties @returns {Work} */
+function sender(queue, values, properties) {
+  const openEncoder = encoderOf('value', queue, values, properties)
+  return async (connection) => {
+    const { refusal } = await connection.attempt((channel) => channel.checkQueue(queue))
+    if (refusal?.code === NOT_FOUND) {
+      if (!values.create) throw new Error(`Queue '${queue}' does not exist. Add --create to create it.`)
+      await connection.ask((channel) => channel.assertQueue(queue, { durable: true }))
+    }
+    const encode = await openEncoder?.()
+    let isReturned = false
+    await connection.ask(async (channel) => channel.on('return', () => (isReturned = true)))
+    /** @param {Buffer} line */
+    function parse(line) {
+      const body = values.json ? parseJson(line, { value: encode }).value : encoded(line, encode)
+      if (!body) throw new Error("a queue's message can't be null")
+      return bufferOf(body)
+    }
+    /** @param {Buffer[]} bodies */
+    const send = (bodies) =>
+      connection.ask(async (channel) => {
+        for (const body of bodies) channel.sendToQueue(queue, body, { persistent: true, mandatory: true })
+        await channel.waitForConfirms()
+        if (isReturned) throw new Error(`queue '${queue}' does not exist`)
+      })
+    await sendLines(parse, send, UNCONFIRMED_MAX, Boolean(values.json || encode))
+  }
+}
+
+/**
+ * It asks for one message at a time. A consumer would get more than it prints, and use up their delivery limits.
+ * @param {string} queue @param {Values} values @param {Properties} properties @returns {Promise<Work>}
+ */
+async function reader(queue, values, properties) {
+  let left = integerOf('--max-messages', values['max-messages']) ?? Infinity
+  const decode = await decoderOf('value', values, properties)
+  /** @param {import('amqplib').GetMessage} message */
+  async function lineOf({ content, fields: { exchange, routingKey, redelivered }, properties }) {
+    const value = await decode(content)
+    if (value.error) warn(`a message can't be decoded: ${value.error}`)
+    if (!values.json) return Buffer.concat([shownOf(value) ?? Buffer.alloc(0), Buffer.from('\n')])
+    const others = JSON.stringify({ exchange, routingKey, redelivered, properties }).slice(1)
+    return `${escapedJson(`{${membersOf('value', value)},${others}`)}\n`
+  }
+  return async (connection) => {
+    try {
+      while (left > 0 && !ending.signal.aborted) {
+        const message = await connection.ask((channel) => channel.get(queue))
+        if (message) {
+          await print(await lineOf(message))
+          if (!values.keep) await connection.ask(async (channel) => channel.ack(message))
+          left--
+        } else if (values.follow) await sleep(POLL_MS, ending.signal)
+        else break
+      }
+    } finally {
+      // Closing only the connection could overtake the last acknowledgement.
+      await connection.ask((channel) => channel.close())
+    }
+  }
+}

@@ -1,0 +1,84 @@
+// `npx tabmq groups --reset-offsets` (KIP-122).
+import { report, tableOf, warn } from './output.js'
+import { integerOf, oneOf, wrong } from './usage.js'
+
+/** @typedef {import('./topics.js').Admin} Admin @typedef {import('./groups.js').Values} Values */
+
+const TARGETS = ['to-earliest', 'to-latest', 'to-current', 'to-offset', 'shift-by', 'to-datetime', 'by-duration']
+export const RESET_FLAGS = [...TARGETS, 'topic', 'all-topics', 'dry-run', 'execute']
+
+/** @param {{ partition: number, offset: string }[]} offsets */
+const byPartition = (offsets) =>
+  new Map(offsets.filter(({ offset }) => offset !== '-1').map(({ partition, offset }) => [partition, Number(offset)]))
+
+/** A group's offsets by topic and partition. @param {Admin} admin @param {string} groupId */
+export const committedOf = async (admin, groupId) =>
+  new Map((await admin.fetchOffsets({ groupId })).map(({ topic, partitions }) => [topic, byPartition(partitions)]))
+
+/** Checks the flags, and returns the function that resets. @param {Values} values */
+export function resetterOf(values) {
+  oneOf(values, TARGETS)
+  oneOf(values, ['topic', 'all-topics'])
+  const mode = oneOf(values, ['dry-run', 'execute'], '')
+  const fixed = values['to-earliest'] ? 0 : integerOf('--to-offset', values['to-offset'], 0, Number.MAX_SAFE_INTEGER)
+  const shift = integerOf('--shift-by', values['shift-by'], Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)
+  const time = timeOf(values)
+  const named = values.topic?.map((text) => {
+    const [, topic, list] =
+      /^([\w.-]+)(?::(\d+(?:,\d+)*))?$/.exec(text) ??
+      wrong('--topic: must be a name, or one with partitions such as orders:0,1')
+    return { topic, partitions: list ? list.split(',').map(Number) : undefined }
+  })
+
+  /** Yields the new offsets of each topic. @param {Admin} admin @param {string} group */
+  async function* plan(admin, group) {
+    const committed = await committedOf(admin, group)
+    if (!named && committed.size === 0) warn(`group '${group}' has no offsets`)
+    const selected = named ?? [...committed].map(([topic, offsets]) => ({ topic, partitions: [...offsets.keys()] }))
+    for (const { topic, partitions } of selected) {
+      const ranges = new Map((await admin.fetchTopicOffsets(topic)).map((range) => [range.partition, range]))
+      const atTime = byPartition(time === undefined ? [] : await admin.fetchTopicOffsetsByTimestamp(topic, time))
+      yield (partitions ?? [...ranges.keys()]).map((partition) => {
+        const [range, current] = [ranges.get(partition), committed.get(topic)?.get(partition)]
+        if (!range) throw new Error(`Topic '${topic}' has no partition ${partition}.`)
+        if (shift !== undefined && current === undefined)
+          throw new Error(`Group '${group}' has no offset to shift in ${topic}-${partition}.`)
+        const shifted = current === undefined || values['to-latest'] ? Infinity : current + (shift ?? 0)
+        const wanted = fixed ?? atTime.get(partition) ?? shifted
+        return { group, topic, partition, newOffset: Math.min(Math.max(wanted, Number(range.low)), Number(range.high)) }
+      })
+    }
+  }
+
+  /** @param {Admin} admin @param {string[]} groups */
+  return async (admin, groups) => {
+    // Nothing is changed until all is known to be valid.
+    const steps = []
+    for (const group of groups) for await (const rows of plan(admin, group)) if (rows.length > 0) steps.push(rows)
+    if (!mode) warn('nothing is changed without --execute')
+    for (const rows of values.execute ? steps : []) {
+      const partitions = rows.map(({ partition, newOffset }) => ({ partition, offset: String(newOffset) }))
+      await admin.setOffsets({ groupId: rows[0].group, topic: rows[0].topic, partitions })
+    }
+    return report(values, steps.flat(), ['', ...tableOf(['group', 'topic', 'partition', 'newOffset'], steps.flat())])
+  }
+}
+
+/** In ms since the Unix epoch. @param {Values} values */
+function timeOf({ 'to-datetime': datetime, 'by-duration': duration }) {
+  if (datetime) {
+    const [, local, zone = 'Z'] = /^(\d{4}-\d\d-\d\dT[\d:.]+)(Z|[+-][\d:]+)?$/.exec(datetime) ?? []
+    const time = Date.parse(local + zone.replace(/^.\d\d$/, '$&:00'))
+    // Date.parse takes February 30 for a day in March.
+    const day = datetime.slice(0, 10)
+    return Number.isNaN(time) || !new Date(day).toISOString().startsWith(day)
+      ? wrong('--to-datetime: must be a time such as 2026-01-31T12:00:00.000')
+      : Math.max(1, time)
+  }
+  if (!duration) return undefined
+  const [, ...parts] =
+    /^P(?=.*\d)(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(duration) ??
+    wrong('--by-duration: must be a duration such as PT15M or P1DT12H')
+  const seconds = [86400, 3600, 60, 1].reduce((sum, unit, at) => sum + unit * Number(parts[at] ?? 0), 0)
+  return Math.max(1, Date.now() - Math.round(seconds * 1000))
+}

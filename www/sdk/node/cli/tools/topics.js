@@ -1,0 +1,126 @@
+// `npx tabmq topics`, after Kafka's TopicCommand.
+import { ConfigResourceTypes, ConfigSource } from '../../../index.js'
+import { SCHEMAS_TOPIC } from '../../../base/index.js'
+import { connect } from './connection.js'
+import { ending, escaped, report } from './output.js'
+import { Properties } from './properties.js'
+import { actionOf, integerOf, oneOf, pairOf, patternOf, wrong } from './usage.js'
+
+/**
+ * @typedef {import('./usage.js').ValuesOf<typeof import('./flags.js').TOPICS>} Values
+ * @typedef {import('../../../index.js').Admin} Admin
+ */
+
+const FILTERS = ['under-replicated-partitions', 'unavailable-partitions', 'topics-with-overrides']
+
+/** @param {Values} values */
+export async function topics(values) {
+  const action = actionOf(values, {
+    list: ['exclude-internal'],
+    create: ['partitions', 'replication-factor', 'replica-assignment', 'config', 'if-not-exists'],
+    describe: ['exclude-internal', 'if-exists', ...FILTERS],
+    alter: ['partitions', 'if-exists'],
+    delete: ['if-exists'],
+  })
+  const filter = oneOf(values, FILTERS, '')
+  const onlyReads = action === 'list' || action === 'describe'
+  const topic = values.topic ?? (onlyReads ? '.*' : wrong(`--${action}: needs --topic`))
+  const count =
+    integerOf('--partitions', values.partitions, 1) ?? (action === 'alter' ? wrong('--alter: needs --partitions') : -1)
+  const open = async () => (await connect(values, new Properties(values))).admin({ signal: ending.signal })
+  if (action === 'create') {
+    const spec = { topic, numPartitions: count, ...settingsOf(values) }
+    const isNew = await (await open()).createTopics({ topics: [spec] })
+    if (!isNew && !values['if-not-exists']) throw new Error(`Topic '${topic}' already exists.`)
+    return report(values, isNew ? [topic] : [], isNew ? [`Created topic ${escaped(topic)}.`] : [])
+  }
+
+  const pattern = patternOf('--topic', topic)
+  const admin = await open()
+  const found = (await admin.describeTopics()).topics
+    .filter(({ name, internal }) => pattern.test(name) && !(internal && values['exclude-internal']))
+    .filter(({ name, internal }) => onlyReads || name === topic || !(internal || name === SCHEMAS_TOPIC))
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+  const names = found.map(({ name }) => name)
+  if (action === 'list') return report(values, names, names.map(escaped))
+  if (names.length === 0) {
+    if (values.topic && !values['if-exists']) throw new Error(`Topic '${topic}' does not exist.`)
+  } else if (action === 'describe') return describe(values, found, await configsOf(admin, names), filter)
+  else if (action === 'delete') await admin.deleteTopics({ topics: names })
+  else await admin.createPartitions({ topicPartitions: names.map((topic) => ({ topic, count })) })
+  return report(values, names, [])
+}
+
+/** @param {Values} values */
+function settingsOf(values) {
+  const assignment = values['replica-assignment']?.replaceAll(' ', '')
+  if (assignment !== undefined && !/^\d+([:,]\d+)*$/.test(assignment))
+    wrong('--replica-assignment: must be a list such as 1:2,2:3')
+  for (const other of ['partitions', 'replication-factor']) oneOf(values, ['replica-assignment', other], '')
+  return {
+    replicationFactor: integerOf('--replication-factor', values['replication-factor'], 1, 32767),
+    replicaAssignment: assignment
+      ?.split(',')
+      .map((ids, partition) => ({ partition, replicas: ids.split(':').map(Number) })),
+    configEntries: values.config?.map((text) => pairOf('--config', text)).map(([name, value]) => ({ name, value })),
+  }
+}
+
+/** The configs that are not Kafka's defaults, by topic. @param {Admin} admin @param {string[]} names */
+export async function configsOf(admin, names) {
+  const { resources } = await admin.describeConfigs({
+    resources: names.map((name) => ({ type: ConfigResourceTypes.TOPIC, name })),
+  })
+  return new Map(
+    resources.map(({ resourceName, configEntries }) => {
+      const changed = configEntries.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG)
+      return [resourceName, Object.fromEntries(changed.map((entry) => [entry.configName, entry.configValue]))]
+    }),
+  )
+}
+
+/**
+ * @param {Values} values @param {import('../../../index.js').TopicDescription[]} found
+ * @param {Awaited<ReturnType<typeof configsOf>>} configsByTopic @param {string} filter one of FILTERS, or ''
+ */
+function describe(values, found, configsByTopic, filter) {
+  const onlyTopics = filter === 'topics-with-overrides'
+  const described = found
+    .map(({ name, topicId, partitions }) => ({
+      topic: name,
+      topicId: Buffer.from(topicId.replaceAll('-', ''), 'hex').toString('base64url'),
+      configs: configsByTopic.get(name) ?? {},
+      partitions: partitions
+        .map(({ partitionId, leader, replicas, isr }) => ({
+          partition: partitionId,
+          leader: leader < 0 ? null : leader,
+          replicas,
+          isr,
+        }))
+        .filter(({ leader }) => filter !== 'unavailable-partitions' || leader === null)
+        .filter(({ replicas, isr }) => filter !== 'under-replicated-partitions' || isr.length < replicas.length)
+        .sort((a, b) => a.partition - b.partition),
+    }))
+    .filter(({ configs, partitions }) => (onlyTopics ? Object.keys(configs) : partitions).length > 0)
+  /** @param {object} fields */
+  const lineOf = (fields) =>
+    Object.entries(fields)
+      .map(([name, value]) => `${name}: ${escaped(value)}`)
+      .join('\t')
+  const lines = described.flatMap(({ topic, topicId, configs, partitions }) => {
+    const heading = lineOf({
+      Topic: topic,
+      TopicId: topicId,
+      PartitionCount: partitions.length,
+      ReplicationFactor: partitions[0].replicas.length,
+      Configs: Object.entries(configs).map((pair) => pair.join('=')),
+    })
+    const rows = partitions.map(
+      ({ partition, leader, replicas, isr }) =>
+        `\t${lineOf({ Topic: topic, Partition: partition, Leader: leader ?? 'none', Replicas: replicas, Isr: isr })}`,
+    )
+    if (!filter) return [heading, ...rows]
+    return onlyTopics ? heading : rows
+  })
+  return report(values, described, lines)
+}

@@ -1,0 +1,94 @@
+// Reads and checks the arguments of a console tool.
+import { parseArgs } from 'node:util'
+import { readLimited } from '../../config/text-files.js'
+
+/**
+ * @template {{ flags: NonNullable<import('node:util').ParseArgsConfig['options']> }} Tool
+ * @typedef {ReturnType<typeof parseArgs<{ options: Tool['flags'] }>>['values']} ValuesOf
+ */
+
+export class UsageError extends Error {}
+
+/** @param {string} sentence @returns {never} */
+export function wrong(sentence) {
+  throw new UsageError(sentence)
+}
+
+/** @param {Record<string, import('../help.js').Flag>} flags @param {string[]} given */
+export function valuesOf(flags, [...given]) {
+  const args = []
+  const seen = new Set()
+  for (let word; (word = given.shift()) !== undefined;) {
+    // The word may be a password.
+    const [, spelled, inline] = /^--?([\w.-]+)(?:=(.*))?$/s.exec(word) ?? wrong('An argument has no flag before it')
+    if (spelled === 'zookeeper')
+      wrong('--zookeeper: Kafka has replaced this flag. Name a broker with --bootstrap-server')
+    const [name, { type, multiple }] =
+      Object.entries(flags).find(([name, { short, aliases = [] }]) => [name, short, ...aliases].includes(spelled)) ??
+      wrong(`Unknown option '--${spelled}'`)
+    const hasValue = type === 'string'
+    if (seen.has(name) && hasValue && !multiple) wrong(`--${spelled}: is given twice`)
+    seen.add(name)
+    // By itself, parseArgs refuses a negative number.
+    const value = inline ?? (hasValue && !given[0]?.startsWith('--') ? given.shift() : undefined)
+    if (hasValue ? !value : value !== undefined) wrong(`--${spelled}: ${hasValue ? 'needs a' : 'takes no'} value`)
+    args.push(hasValue ? `--${name}=${value}` : `--${name}`)
+  }
+  return parseArgs({ options: flags, args }).values
+}
+
+/**
+ * The only one of these flags that is given.
+ * @template {string} Name @param {object} values @param {readonly Name[]} names @param {Name} [fallback]
+ */
+export function oneOf(values, names, fallback) {
+  const [first = fallback, second] = names.filter((name) => name in values)
+  if (second) wrong(`--${first}: contradicts --${second}`)
+  return first ?? wrong(`Add one of --${names.join(', --')}`)
+}
+
+/**
+ * What to do; by default the first action. Refuses the flags that only other actions use.
+ * @template {string} Action @param {object} values @param {Record<Action, string[]>} uses
+ */
+export function actionOf(values, uses) {
+  const actions = /** @type {Action[]} */ (Object.keys(uses))
+  const action = oneOf(values, actions, actions[0])
+  for (const flag of Object.keys(values)) {
+    const users = actions.filter((one) => uses[one].includes(flag))
+    if (users.length > 0 && !users.includes(action)) wrong(`--${flag}: needs --${users.join(' or --')}`)
+  }
+  return action
+}
+
+/** @param {string} name @param {string | undefined} text */
+export function integerOf(name, text, min = 0, max = 2 ** 31 - 1) {
+  if (text === undefined) return undefined
+  const number = /^[+-]?\d+$/.test(text) ? Number(text) : NaN
+  return number >= min && number <= max ? number : wrong(`${name}: must be a whole number from ${min} to ${max}`)
+}
+
+/** @param {string} flag @param {string} text NAME=VALUE @returns {[string, string]} */
+export function pairOf(flag, text) {
+  const [, name, value] = /^\s*([\w.-]+)\s*=(.*)$/s.exec(text) ?? wrong(`${flag}: must be NAME=VALUE`)
+  return [name, value]
+}
+
+/** As in Kafka, it matches whole names, and a comma separates alternatives. @param {string} flag @param {string} text */
+export function patternOf(flag, text) {
+  // `a.b` must not delete `a-b`.
+  const parts = text.split(/\s*,\s*/).map((part) => (/^[\w.-]+$/.test(part) ? part.replaceAll('.', '\\.') : part))
+  return checked(flag, () => new RegExp(`^(?:${parts.join('|')})$`))
+}
+
+/** Blames a failure on a flag or property. @template T @param {string} name @param {() => T} read */
+export function checked(name, read) {
+  try {
+    return read()
+  } catch (error) {
+    return wrong(`${name}: ${error.message.replace(`${error.option}: `, '')}`)
+  }
+}
+
+/** @param {string} name of the flag or property @param {string} path */
+export const fileOf = (name, path) => checked(name, () => readLimited(path))

@@ -1,0 +1,100 @@
+// The HTTP port of the schema registry. It decides who gets in, and the registry answers.
+import { addressOf } from '../../../base/index.js'
+import { jsonText } from '../../config/json-text.js'
+import { Security } from '../../security/index.js'
+import { bind } from '../bind.js'
+import { EVERYWHERE, admitsHost, objectionTo, originOf } from '../hosts.js'
+import { bodyOf, limitedServer, loginOf } from '../http.js'
+import { hostInUrl } from '../kafka/index.js'
+
+/** The time for which the verdict on a header holds, in ms. Checking a SCRAM login derives a key. */
+const VERDICT_MS = 2000
+const VERDICTS_MAX = 1000
+const PREFLIGHT = {
+  'access-control-allow-methods': 'GET, POST, PUT, DELETE',
+  'access-control-allow-headers': 'authorization, *',
+}
+
+/** @typedef {{ status: number, body: string, headers?: object }} Answer */
+/** It never rejects. @typedef {(method: string, target: string, body: string) => Answer | Promise<Answer>} Serve */
+/** @typedef {{ host: string, port: number, origins?: string[], tls?: import('../../security/options.js').Tls }} Place */
+
+/**
+ * Rejects with a TabmqListenError that has its `option`.
+ * @param {Serve} serve @param {Place} place
+ * @param {(login: import('../http.js').Login) => boolean | Promise<boolean | undefined>} [admits] undefined if it
+ *   can't tell now. Without it, nobody has to log in
+ */
+export async function openRegistryPort(serve, { host, port, origins = [], tls }, admits) {
+  const sites = origins.map(originOf)
+  const objection = remembered((key) => {
+    const [name, origin] = key.split('\n')
+    return objectionTo({ host: name, origin }, host, sites)
+  })
+  const isAdmitted = remembered((authorization) => {
+    const login = loginOf(authorization)
+    return login?.user && login.password ? admits?.(login) : false
+  })
+
+  /** @param {import('node:http').IncomingMessage} request @returns {Promise<Answer>} */
+  async function answer(request) {
+    const { method = '', url = '', headers } = request
+    if (method === 'OPTIONS') return { status: 200, body: '', headers: PREFLIGHT }
+    const verdict = !admits || (await isAdmitted(headers.authorization ?? ''))
+    if (verdict === undefined) return refusal(503, 'No broker could check this login.')
+    if (!verdict)
+      return {
+        ...refusal(401, 'Unauthorized. Log in with basic authentication.'),
+        headers: { 'www-authenticate': 'Basic realm="tabmq"' },
+      }
+    if (method === 'GET' || method === 'HEAD') return serve('GET', url, '')
+    let bytes, body
+    try {
+      bytes = await bodyOf(request)
+      body = jsonText(bytes)
+    } catch (error) {
+      return refusal(bytes ? 400 : 413, error.message)
+    }
+    return serve(method, url, body)
+  }
+
+  const security = new Security({ tls })
+  const server = limitedServer(security, {}, async (request, response) => {
+    const { host: name = '', origin } = request.headers
+    const reason = objection(origin === undefined ? name : `${name}\n${origin}`)
+    const { status, body, headers } = reason ? refusal(403, `Forbidden: ${reason}`) : await answer(request)
+    response.writeHead(status, {
+      'content-type': 'application/vnd.schemaregistry.v1+json',
+      'content-length': Buffer.byteLength(body),
+      'x-content-type-options': 'nosniff',
+      ...(origin && !reason && { 'access-control-allow-origin': origin, vary: 'origin' }),
+      ...headers,
+    })
+    response.end(body)
+  })
+  const bound = await bind(server, host, port).catch((error) => {
+    throw Object.assign(error, { option: 'registryPort' })
+  })
+  const name = hostInUrl(EVERYWHERE.includes(host) ? '127.0.0.1' : host, tls, (one) => admitsHost(one, host, sites))
+  return {
+    url: `${security.scheme('http')}://${addressOf(name, bound)}`,
+    close: () => server.close().closeAllConnections(),
+  }
+}
+
+/** @param {number} status @param {string} message @returns {Answer} */
+const refusal = (status, message) => ({ status, body: JSON.stringify({ error_code: status, message }) })
+
+/** @template T @param {(header: string) => T} judge @returns {(header: string) => T} */
+function remembered(judge) {
+  /** @type {Map<string, T>} */ const verdicts = new Map()
+  let until = 0
+  return (header) => {
+    if (performance.now() > until || verdicts.size >= VERDICTS_MAX) {
+      verdicts.clear()
+      until = performance.now() + VERDICT_MS
+    }
+    if (!verdicts.has(header)) verdicts.set(header, judge(header))
+    return /** @type {T} */ (verdicts.get(header))
+  }
+}
