@@ -15,6 +15,7 @@ test('tabmq prints the addresses of its brokers, serves Kafka clients, and ends 
     .split('\n')
     .map((line) => /^broker \d is at (127\.0\.0\.1:\d+)$/.exec(line))
   assert.ok(first && second && third, printed.out)
+  assert.match(printed.out, new RegExp(`^    kcat -b ${first[1]} -C`, 'm'))
   assert.match(printed.out, new RegExp(`^    npx tabmq consume --bootstrap-server ${first[1]} `, 'm'))
   const kafka = kafkajs([third[1]])
   const [producer, admin] = [kafka.producer(), kafka.admin()]

@@ -307,7 +307,7 @@ testMore('the URLs have a host that the certificate names', async (t) => {
   assert.match(`${ready.amqpUrl} ${ready.managementUrl}`, /^amqps:\/\/localhost:\d+ https:\/\/localhost:\d+$/)
   assert.deepEqual(ready.listeners[0], { name: 'PLAINTEXT', protocol: 'PLAINTEXT', bootstrapServers: brokers[0] })
   assert.equal(ready.listeners[1].protocol, 'SSL')
-  assert.match(printed.out, /Try it in another terminal[^]*^Some ports need TLS:/m)
+  assert.match(printed.out, /Try it with kcat[^]*^Some ports need TLS:/m)
 })
 
 testMore(

@@ -1,7 +1,10 @@
 // What `npx tabmq` prints after `ready`.
 
 /** It names the folder, because npx would look for tabmq on npm elsewhere. @param {string} address @param {string} topic */
-export const roundTripHint = (address, topic) => `Try it in another terminal, in the folder where you installed tabmq:
+export const roundTripHint = (address, topic) => `Try it with kcat, in another terminal:
+    echo hello | kcat -b ${address} -P -t ${topic}
+    kcat -b ${address} -C -t ${topic} -e
+Or without kcat, in the folder where you installed tabmq:
     echo hello | npx tabmq produce --bootstrap-server ${address} --topic ${topic}
     npx tabmq consume --bootstrap-server ${address} --topic ${topic} --from-beginning`
 
