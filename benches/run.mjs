@@ -53,7 +53,7 @@ const BENCHMARKS = {
   large: { what: 'writing, reading and opening large logs', seconds: 240 },
   flushes: { what: 'calls of fsync for each ack (needs strace)', seconds: 8, printsOnly: true },
   page: { what: "the first screen's CPU time; frames and long tasks under load", seconds: 80, printsOnly: true },
-  map: { what: 'frames and memory of a map of 30 services, beside Play', seconds: 80, printsOnly: true },
+  map: { what: 'frames and memory of a map of 30 services, beside Play', seconds: 80 },
   lab: { what: "the Lab's replay, seeks and memory", seconds: 12, printsOnly: true },
   log: { what: 'the log as native code', seconds: 15, prepares: true, native: true, printsOnly: true },
   simulator: { what: 'events per second of the simulator', seconds: 8, prepares: true, native: true, printsOnly: true },
