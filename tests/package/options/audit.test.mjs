@@ -22,7 +22,7 @@ function audited() {
 /** The members of the types of options, and the optional arguments of calls. Each is true if it is optional. */
 function declared() {
   const types = /^export interface (\w*Options|Fault|LinkFaults|TopicSpec|Admin|Cluster)\b[^{]*\{\n(.*?)^\}/gms
-  const source = ['index', 'amqp', 'amqp-plugin', 'devtools', 'jobs']
+  const source = ['index', 'amqp', 'amqp-plugin', 'devtools', 'jobs', 'registry']
     .map((name) => read(`dist/sdk/${name}.d.ts`))
     .join('')
   return [...source.matchAll(types)].flatMap(([, scope, body]) => {
