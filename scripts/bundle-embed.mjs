@@ -32,6 +32,8 @@ const FRAME_GLOBALS = [
   ...['performance', 'navigator', 'Worker', 'WebSocket'],
   // lit sets this on globalThis, and reads it by its bare name.
   'litPropertyMetadata',
+  // Libraries test for these, and Parcel demands a polyfill if it sees their bare names.
+  ...['Buffer', 'process'],
 ]
 const IN_FRAME = {
   ...Object.fromEntries(FRAME_GLOBALS.map((name) => [name, `$window.${name}`])),
