@@ -326,7 +326,10 @@ public class Cases {
         var queue = new ActiveMQQueue("listed");
         send(session, queue, "a");
         send(session, new ActiveMQTopic("listed"), "a");
+        // The source sets four listeners on one session, which JMS allows only while nothing is delivered.
+        connection.stop();
         var source = connection.getDestinationSource();
+        connection.start();
         until(() -> source.getQueues().contains(queue) && source.getTopics().contains(new ActiveMQTopic("listed")));
         var consumer = session.createConsumer(queue);
         refused(() -> connection.destroyDestination(queue));
