@@ -320,25 +320,25 @@ test('a RabbitMQ service has guest only if RabbitMQ would', (t) => {
   }
 })
 
-test('beside management.load_definitions, only old releases of RabbitMQ have guest', (t) => {
+test('management.load_definitions keeps guest and says so, unless the file removes it', (t) => {
   const PLUGIN = 'management.load_definitions = /d.json\n'
   const volumes = ['./users.json:/d.json', './conf:/etc/rabbitmq/rabbitmq.conf']
-  for (const [hasGuest, images, conf] of /** @type {[boolean, string, string][]} */ ([
-    [
-      true,
-      'rabbitmq:3.7 rabbitmq:3.8-management rabbitmq:3.9.18 rabbitmq:3.10.2-alpine bitnami/rabbitmq:3.8.9',
-      PLUGIN,
-    ],
-    [false, 'rabbitmq rabbitmq:3-management rabbitmq:3.9 rabbitmq:3.9.19 rabbitmq:3.10.3 rabbitmq:3.13', PLUGIN],
-    [false, 'rabbitmq:4.1 team/rabbitmq:3.1', PLUGIN],
-    [false, 'rabbitmq:3.8', `${PLUGIN}load_definitions = /d.json`],
-  ]))
-    for (const image of images.split(' ')) {
-      const service = mq({ RABBITMQ_DEFAULT_USER: 'guest', RABBITMQ_DEFAULT_PASS: 'guest' }, { image, volumes })
-      const { queueServices, warnings } = withServices(t, { service }, { 'users.json': FILES['users.json'], conf })
-      const isTold = /has no user guest/.test(warnings.join())
-      assert.deepEqual([queueServices[0].admitsGuest, isTold], [hasGuest, !hasGuest], image)
-    }
+  const environment = { RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '-rabbitmq_management load_definitions "/d.json"' }
+  for (const [hasGuest, conf, more, users = []] of /** @type {[boolean, string, object?, object[]?][]} */ ([
+    [true, PLUGIN],
+    [true, '', { environment }],
+    [false, 'load_definitions = /d.json'],
+    [false, `${PLUGIN}definitions.local.path = /d.json`],
+    [false, `${PLUGIN}default_user = app\ndefault_pass = own`],
+    [false, PLUGIN, {}, [{ name: 'guest', password: 'other' }]],
+    [false, PLUGIN, { command: ['sh', '-c', 'rabbitmq-server & rabbitmqctl delete_user guest'] }],
+    [false, PLUGIN, { command: ['sh', '-c', 'rabbitmq-server & rabbitmqctl change_password guest other'] }],
+  ])) {
+    const files = { 'users.json': { users: [...FILES['users.json'].users, ...users] }, conf }
+    const { queueServices, warnings } = withServices(t, { service: mq({}, { volumes, ...more }) }, files)
+    const isTold = /keeps the user guest.*would refuse/.test(warnings.join())
+    assert.deepEqual([queueServices[0].admitsGuest, isTold], [hasGuest, hasGuest], JSON.stringify([conf, more]))
+  }
 })
 
 test("Kafka's ports and a RabbitMQ with a password don't reach each other's data, also in an older folder", async (t) => {

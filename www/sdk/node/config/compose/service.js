@@ -26,7 +26,6 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string} name
  * @property {string[]} hosts the names by which containers reach it
  * @property {string[]} images the one that it names and the one that its Dockerfile begins with, without their tags
- * @property {string} base the image that it runs or is built from, with its tag
  * @property {Map<string, string>} env
  * @property {ContainerFiles} files
  * @property {string[][]} commands what it runs in place of the image's command, and in its hooks
@@ -155,7 +154,6 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     name,
     hosts: [name, keys.hostname, keys.container_name, ...aliases].map(scalarOf).filter(Boolean),
     images,
-    base: built?.image || scalarOf(keys.image),
     env,
     files,
     commands: [...main.commands, ...ofHooks.commands],

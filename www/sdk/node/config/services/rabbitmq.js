@@ -30,7 +30,7 @@ const TLS_PREFIXES = { management: ['management.ssl', 'management.listener.ssl_o
 const REVOKES = /(delete|clear|change)[_ ](user|password|permission)|(user|permission)s? delete|\/api\/users/
 const OF_PLUGIN = 'management.load_definitions'
 const DEFINITIONS_KEYS = ['load_definitions', OF_PLUGIN, 'definitions.local.path']
-const RELEASE_3 = /^(?:docker\.io\/)?(?:library\/|bitnami\w*\/)?rabbitmq:3\.(\d+)(?:\.(\d+))?\b/
+const LOADS = /^(management\.)?load_definitions$|^definitions\./
 const OTHER_KEYS =
   /^(default_(user|pass|vhost)$|definitions\.import_backend|loopback_users)|\bssl\w*\.((ca)?certfile|keyfile|password|verify|fail_if_no_peer_cert)$/
 const [MQTT, NODES, STREAM] = [
@@ -65,10 +65,12 @@ export function rabbitmqService(service, context) {
   const { name, files } = service
   const settings = rabbitmqSettings(service)
   const doubts = loginDoubts(service, settings)
+  // Beside the plugin's key alone, older releases of RabbitMQ create their default user, and programs rely on it.
+  const keepsUser = [...settings.keys()].filter((key) => LOADS.test(key)).join() === OF_PLUGIN
   const mounted = definitionPaths(service, settings).flatMap((path) => {
     const text = files.read(path, DEFINITIONS_BYTES_MAX)
     if (text === undefined) doubts.push(`its definitions ${path} are not mounted from a file that exists`)
-    const isAtBoot = !service.commands.flatMap(importedBy).includes(path) && !createsUserFirst(service, settings)
+    const isAtBoot = !keepsUser && !service.commands.flatMap(importedBy).includes(path)
     return text === undefined ? [] : { path: files.locate(path).source ?? path, text, isAtBoot }
   })
   const [user, password] = ['default_user', 'default_pass'].map((key) => settings.get(key) || 'guest')
@@ -110,11 +112,12 @@ export function rabbitmqService(service, context) {
   const isLocal = users.some((one) => settings.get(`loopback_users.${one.name}`) === 'true')
   const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, isLocal)
   if (isLocal) warnings.push(`${name} has loopback_users, so only this machine reaches its ports`)
-  if (isUnwanted && !guest && user === 'guest' && settings.has(OF_PLUGIN) && doubts.length === 0 && !context.hasUsers)
-    warnings.push(
-      `${name} has no user guest, because RabbitMQ 3.10.3 and later create no default user beside ${OF_PLUGIN}. Add guest to the definitions, or log in as one of their users`,
-    )
   const isDefined = defined.some((one) => one.name === user)
+  const isExtra = keepsUser && isWellKnown && stored?.password === password && !isDefined && usersIn(mounted).length > 0
+  if (isExtra && !context.hasUsers)
+    warnings.push(
+      `${name} keeps the user ${user} with its default password, whom RabbitMQ 3.10.3 and later would refuse beside ${OF_PLUGIN}. To refuse that user here too, rename the key to load_definitions`,
+    )
   const fitting = { hosts: service.hosts, ports: amqpPorts, replaced: stored || isDefined ? undefined : user }
   const definitions = [...mounted, ...ofCommands].map((file) => ({
     ...file,
@@ -147,22 +150,6 @@ export function rabbitmqService(service, context) {
     skippedPorts,
     warnings,
   }
-}
-
-/**
- * True if RabbitMQ creates its default user, and only then imports the definitions. Up to 3.9.18 and in 3.10.0 to 3.10.2,
- * its `has_configured_definitions_to_load` ignores the management plugin's key.
- * @param {Service} service @param {Map<string, string>} settings
- */
-function createsUserFirst({ base }, settings) {
-  // A tag without a patch number is the last release of its series.
-  const [minor, patch] = [1, 2].map((at) => Number(RELEASE_3.exec(base)?.[at] ?? Infinity))
-  const isOld = minor < 9 || (minor === 9 && patch < 19) || (minor === 10 && patch < 3)
-  return (
-    isOld &&
-    [...settings.keys()].filter((key) => /^(management\.)?load_definitions$|^definitions\./.test(key)).join() ===
-      OF_PLUGIN
-  )
 }
 
 /** As in `add_user … || change_password …`. @param {string[]} words @param {{ name: unknown, password?: unknown }} user */
