@@ -103,6 +103,8 @@ class Editor extends Part {
       danger: true,
     }
     if (own && ![text, JSON.stringify(lesson)].includes(own) && !(await confirm(question))) return
+    // While the lesson is played, the fields must not go on editing the earlier draft.
+    if (this.#draft) this.requestUpdate()
     this.#draft = lesson
     if (own || !isExample) store('draft', JSON.stringify(lesson))
     await this.#checked()
