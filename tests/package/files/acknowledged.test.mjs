@@ -37,17 +37,19 @@ test('after a restart with full followers, consumers and backups get all acknowl
   for (const one of [cluster, copy]) assert.ok((await recordsOf(one, 'orders'))[0].length >= acked)
 })
 
-test('an export fails while full followers lack too much, and is whole when they have room', async (t) => {
+test('an export and a snapshot fail while full followers lack too much, and are whole when they have room', async (t) => {
   const { cluster, acked } = await restartedWhenFull(t, 700_000)
   await assert.rejects(
     exported(cluster, { timeout: 3000 }),
     /orders-0 may have acknowledged records.*free some storage/,
   )
+  await assert.rejects(cluster.snapshot(), /may have acknowledged records/)
   await cluster
     .kafka()
     .admin()
     .deleteTopics({ topics: ['other'] })
   assert.ok((await exported(cluster)) >= acked)
+  assert.ok((await (await open(t, ALONE)).restore(await cluster.snapshot())).records >= acked)
 })
 
 test('an export does not ask a leader that was cut off and replaced', async (t) => {
