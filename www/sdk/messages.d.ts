@@ -130,6 +130,8 @@ export interface JobsLink {
   closed: AbortSignal
   /** Why the queue server may not answer. */
   obstacle(): string
+  /** Grows when a reset or restore deletes all jobs. */
+  resets?(): number
   restored(plain: object): Error
 }
 

@@ -16,17 +16,17 @@ test('reset brings a paused broker back', { timeout: 30_000 }, async (t) => {
   assert.equal((await admin.describeCluster()).brokers.length, 3)
 })
 
-test('reset names a share group that has members, and deletes no topic', async (t) => {
+test('reset removes the members of a share group', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const kafka = cluster.kafka()
   await sendTo(kafka.producer(), 'tasks', 'x')
   const consumer = kafka.shareConsumer({ groupId: 'workers' })
   await consumer.subscribe({ topics: ['tasks'] })
   await consumer.run({ eachMessage: async () => {} })
-  await assert.rejects(cluster.reset(), { name: 'KafkaJSDeleteGroupsError', message: /^workers: NON_EMPTY_GROUP/ })
-  assert.deepEqual(await kafka.admin().listTopics(), ['tasks'])
-  await consumer.disconnect()
+  const admin = kafka.admin()
   await cluster.reset()
+  assert.deepEqual(await admin.fetchShareOffsets({ groupId: 'workers' }), [])
+  await consumer.disconnect()
 })
 
 test('a transaction from before a reset commits nothing after it', async (t) => {

@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
+import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { connectKafka } from '../../../dist/sdk/node.js'
 import { recordsOf } from '../../support/contents.mjs'
 import { PATIENT, defer, kafkajs, open, sendTo, tabmq, until } from '../../support/node.mjs'
@@ -87,7 +88,7 @@ test('a snapshot replaces the data of running consumers and producers', async (t
 })
 
 test('a restore deletes nothing if it must refuse', async (t) => {
-  const { cluster, queues } = await openShop(t, ALONE)
+  const { cluster, queues } = await openShop(t, { ...ALONE, memoryBytes: 2 << 20 })
   const file = await seed(cluster)
   await cluster.reset()
   await sendTo(cluster.kafka().producer(), 'orders', 'sent after the reset')
@@ -101,16 +102,65 @@ test('a restore deletes nothing if it must refuse', async (t) => {
   const wrong = zipSync({ ...files, 'manifest.json': strToU8(JSON.stringify(manifest)) })
   await assert.rejects(cluster.restore(wrong, { reset: true }), /cleanup.policy/)
   await assert.rejects(cluster.restore(file.slice(0, 100), { reset: true }), { why: 'zip' })
-
-  const consumer = cluster.kafka().shareConsumer({ groupId: 'workers' })
-  await consumer.subscribe({ topics: ['orders'] })
-  await consumer.run({ eachMessage: async () => {} })
-  await until('it is a member', () => Object(cluster).model.groups.get('workers')?.members.length)
-  await assert.rejects(cluster.restore(file, { reset: true }), { name: 'KafkaJSDeleteGroupsError' })
-  await consumer.disconnect()
+  const other = await open(t, ALONE)
+  for (let n = 0; n < 3; n++) await sendTo(other.kafka().producer(), 'large', ' '.repeat(900_000))
+  await assert.rejects(cluster.restore(await other.snapshot(), { reset: true }), { why: 'large' })
 
   assert.deepEqual(await firstValues(cluster), ['sent after the reset'])
   assert.equal((await channel.checkQueue('orders')).messageCount, 1)
+})
+
+test('a restore with too few brokers for its groups keeps the data', async (t) => {
+  const cluster = await open(t, { config: { 'default.replication.factor': 3, 'min.insync.replicas': 3 } })
+  const file = await seed(cluster, 'billing')
+  await cluster.stop(3)
+  await assert.rejects(cluster.restore(file, { reset: true }), { why: 'fewBrokers' })
+  assert.deepEqual(await firstValues(cluster), SEEDED)
+})
+
+test('a restore that fails after its reset says so, and can be repeated', async (t) => {
+  const cluster = await open(t, ALONE)
+  const file = await seed(cluster)
+  const fault = { api: 'Produce', topic: 'orders', error: 'INVALID_RECORD', count: 1000 }
+  const onProgress = ({ phase }) => phase === 'writing' && cluster.injectFault(fault)
+  await assert.rejects(cluster.restore(file, { reset: true, onProgress }), { why: 'afterReset', message: /again/ })
+  await cluster.restore(file, { reset: true })
+  assert.deepEqual(await firstValues(cluster), SEEDED)
+})
+
+test('a running share consumer gets the restored records', async (t) => {
+  const cluster = await open(t)
+  const kafka = cluster.kafka({ logLevel: 0 })
+  await sendTo(kafka.producer(), 'orders', ...SEEDED)
+  const partitions = [{ partition: 0, offset: String(READ) }]
+  await kafka.admin().setShareOffsets({ groupId: 'workers', topic: 'orders', partitions })
+  const file = await cluster.snapshot()
+  const seen = await consuming(t, kafka.shareConsumer({ groupId: 'workers' }))
+  for (let round = 0; round <= ROUNDS; round++) {
+    await until('it has the orders', () => seen.length >= SEEDED.length - READ)
+    assert.deepEqual(seen.splice(0), SEEDED.slice(READ))
+    if (round % 2) await cluster.reset()
+    await cluster.restore(file, { reset: round % 2 === 0 })
+  }
+})
+
+test('a job that ran during a restore does not complete the restored one', async (t) => {
+  const cluster = await open(t, ALONE)
+  const jobs = await openJobs(cluster, 'mails')
+  await jobs.add('saved')
+  const file = await cluster.snapshot()
+  const running = []
+  const worker = jobs.work(() => new Promise((resolve) => running.push(resolve)))
+  await until('it runs', () => running.length === 1)
+  await cluster.restore(file, { reset: true })
+  running[0]()
+  await until('it runs again', () => running.length === 2)
+  // A later call is answered after the result of the first run.
+  await jobs.add('later', { delay: 1e6 })
+  await until('it is counted', () => jobs.getSnapshot().delayed === 1)
+  assert.equal(jobs.getSnapshot().active, 1)
+  running[1]()
+  await worker.close()
 })
 
 test('a snapshot replaces queues whose clients keep publishing', async (t) => {

@@ -122,6 +122,8 @@ export interface Link {
   watch(changed: (hasOwner: boolean) => void): () => void
   /** Says which broker's storage fails or does not answer. */
   storageProblem?(): string | undefined
+  /** Grows when a reset or restore deletes the journal. */
+  resets?(): number
   journal(): Journal
   /** The command takes them from a RabbitMQ service, in bytes and ms. */
   limits?: { max_message_size?: number; consumer_timeout?: number }

@@ -162,6 +162,7 @@ export class Queues {
       closed: this.#closed.signal,
       obstacle: () =>
         this.#link.storageProblem?.() ?? `its state is ${[this.state, this.reason].filter(Boolean).join(': ')}`,
+      resets: this.#link.resets,
       restored: this.#link.restored,
     }
   }

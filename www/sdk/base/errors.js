@@ -138,6 +138,10 @@ const SNAPSHOT = {
   large: () => 'larger than the limit',
   leftOver: (/** @type {string[]} */ names) =>
     `the restore failed, and these topics and groups could not be removed again: ${names.join(', ')}`,
+  fewBrokers: (/** @type {string[]} */ names) =>
+    `too few replicas of ${names} are running, so nothing was deleted. Start the brokers that are down`,
+  afterReset: () =>
+    "the restore failed after the reset had begun, so the cluster's data may be gone or incomplete. Remove this cause, and restore with the option reset again",
   topicsExist: (/** @type {string[]} */ names) =>
     `these topics exist already: ${names.join(', ')}. Delete them, or restore with the option reset`,
   groupsHaveMembers: (/** @type {string[]} */ names) => `these groups have members: ${names.join(', ')}`,
@@ -145,7 +149,7 @@ const SNAPSHOT = {
 
 /**
  * A snapshot can't be restored: the file is wrong, at `file` and `place` in the .zip, or topics and groups (`names`)
- * are in the way. `why` is the same for all errors of one kind. Nothing was created, unless it is `leftOver`.
+ * are in the way. `why` is the same for all errors of one kind. Nothing has changed, unless it is `leftOver` or `afterReset`.
  */
 export class TabmqSnapshotError extends KafkaJSNonRetriableError {
   /**

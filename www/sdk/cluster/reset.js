@@ -64,9 +64,6 @@ export class Reset {
     // A test that fails may leave a broker paused, and each request to that broker would wait.
     await Promise.allSettled(this.#running.map(this.#resume))
     await check?.()
-    // Refuses before the queue server ends, and its transient messages with it.
-    const busy = [...this.#model.groups].filter(([, { kind, members }]) => kind === 'share' && members.length > 0)
-    await this.#deleteShareGroups(busy.map(([id]) => id))
     const replace = () =>
       this.#holdClients(async () => {
         await this.#empty(await this.#listTopics())
@@ -79,12 +76,9 @@ export class Reset {
   /** @param {{ topicId: string, name: string }[]} topics */
   async #empty(topics) {
     const { groups } = await this.#admin.listGroups()
-    const idsOf = (/** @type {boolean} */ isShare) =>
-      groups.filter(({ protocolType }) => (protocolType === 'share') === isShare).map(({ groupId }) => groupId)
-    await this.#deleteShareGroups(idsOf(true))
     await this.#abortTransactions()
     await Promise.all([
-      forEach(idsOf(false), (id) => this.#deleteGroup(id)),
+      forEach(groups, ({ groupId }) => this.#deleteGroup(groupId)),
       this.#deleteTopics(topics),
       this.#deleteConfigs(),
       this.#untilEach('removed the quotas', (id) => removeQuotas(() => this.#end.connect(HOST_PREFIX + id, PORT))),
@@ -106,11 +100,6 @@ export class Reset {
   #deleteGroup(group) {
     const remove = () => this.#admin.deleteGroups([group]).catch(unless('GROUP_ID_NOT_FOUND'))
     return withoutMembers(this.#admin, group, this.#end.closed, remove)
-  }
-
-  /** Fails if one has members: Kafka has no request that removes them. @param {string[]} ids */
-  #deleteShareGroups(ids) {
-    return forEach(ids, (id) => this.#admin.deleteGroups([id]).catch(unless('GROUP_ID_NOT_FOUND')))
   }
 
   /** Asks each broker: one that was paused does not know which topics were created or deleted since. */

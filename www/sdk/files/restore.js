@@ -21,6 +21,7 @@ import { warnOfHoles } from './holes.js'
 import { configsToRestore } from './inherited-configs.js'
 import { compare, folderOf, read } from './manifest.js'
 import { replaceableTopics } from './replaceable-topics.js'
+import { checkRestorable, runningBrokers } from './restorable.js'
 import { withoutMembers } from './running-app.js'
 import { forWasm } from './segments.js'
 import { OPTIONS, withAdmin } from './snapshot.js'
@@ -58,6 +59,7 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
  * @property {<T>(refill: Refill<T>) => Promise<T>} reset
  * @property {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
  * @property {import('./unfinished.js').UnfinishedRestores} unfinished
+ * @property {(brokers: number) => Promise<number>} capacity the most bytes that so many empty brokers can store
  */
 
 /**
@@ -67,7 +69,8 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
  *   [SALVAGED]?: () => void }} given
  * @param {Target} target
  */
-export async function restore(cluster, file, given, { holdQueues, holdClients, reset, startTopics, unfinished }) {
+export async function restore(cluster, file, given, target) {
+  const { holdQueues, holdClients, reset, startTopics, unfinished } = target
   if (tagOf(file) !== 'Uint8Array' && !file?.[FILES]) throw new TabmqOptionError('file', 'must be a Uint8Array')
   const { reset: resets, ...options } = check(given, { ...OPTIONS, reset: by(flag, false) })
   const followsReset = resets || holdClients !== undefined
@@ -83,10 +86,8 @@ export async function restore(cluster, file, given, { holdQueues, holdClients, r
     const replaced = await unwritten(admin, await replaceableTopics(cluster, admin, startTopics, both, followsReset))
     const taken = [...both].filter((name) => !replaced.some(({ topic }) => topic === name))
     if (taken.length) throw new TabmqSnapshotError('topicsExist', { names: taken })
-    const busy = groups.flatMap(({ group }) => {
-      const { kind, members = [] } = cluster.model.groups.get(group) ?? {}
-      return members.length > 0 && !resets && (!followsReset || kind === 'share') ? group : []
-    })
+    const hasMembers = (/** @type {string} */ group) => Boolean(cluster.model.groups.get(group)?.members.length)
+    const busy = followsReset ? [] : groups.map(({ group }) => group).filter(hasMembers)
     if (busy.length) throw new TabmqSnapshotError('groupsHaveMembers', { names: busy })
     return replaced
   }
@@ -150,29 +151,22 @@ export async function restore(cluster, file, given, { holdQueues, holdClients, r
       if (hasJournal) await makeRoomForJournal(admin, isEmpty)
       return write()
     }
-    if (resets) return reset({ check: () => checkConfigs(admin, topics, manifest.groups, signal), fill, hasJournal })
+    if (resets) {
+      let isChecked = false
+      const check = async () => {
+        await checkRestorable(cluster, admin, { topics, groups: manifest.groups }, target)
+        signal?.throwIfAborted()
+        isChecked = true
+      }
+      return reset({ check, fill, hasJournal }).catch((error) => {
+        if (!isChecked || signal?.aborted) throw error
+        throw Object.assign(new TabmqSnapshotError('afterReset', { detail: messageOf(error) }), { cause: error })
+      })
+    }
     const held = (isEmpty = true) => (holdClients ? holdClients(() => fill(isEmpty)) : fill(isEmpty))
     return hasJournal ? holdQueues('replace', held) : held()
   }
 }
-
-/**
- * Asks the brokers whether they would accept the configs.
- * @param {Admin} admin @param {Topic[]} topics @param {GroupEntry[]} groups @param {AbortSignal} [signal]
- */
-async function checkConfigs(admin, topics, groups, signal) {
-  const distinct = (/** @type {{ configs: Configs }[]} */ all) =>
-    new Map(all.map(({ configs }) => [JSON.stringify(configs), entriesOf(configs)])).values()
-  for (const configEntries of distinct(topics)) {
-    const spec = { topic: 'tabmq-config-check', numPartitions: 1, replicationFactor: 1, configEntries }
-    await admin.createTopics({ topics: [spec], validateOnly: true })
-  }
-  for (const configEntries of distinct(groups.filter(({ configs }) => Object.keys(configs).length > 0)))
-    await admin.alterConfigs({ resources: [{ type: GROUP, name: groups[0].group, configEntries }], validateOnly: true })
-  signal?.throwIfAborted()
-}
-
-const entriesOf = (/** @type {Configs} */ configs) => Object.entries(configs).map(([name, value]) => ({ name, value }))
 
 /** @param {Admin} admin @param {Topic[]} topics @param {GroupEntry[]} groups @param {number} began */
 async function planOf(admin, topics, groups, began) {
@@ -251,7 +245,7 @@ class Restoring {
   /** @param {Topic} entry */
   async topic({ topic, replicationFactor, configs: own, partitions, files, facts }) {
     const admin = this.#admin
-    const alive = [...this.#cluster.model.brokers.values()].filter(({ state }) => state === 'running').length
+    const alive = runningBrokers(this.#cluster)
     const configs = { ...neededConfigs(facts), ...own }
     // The topic's configs may have changed since it took its records.
     const roomy = facts.batchBytesMax > Number(configs['segment.bytes']) && {
@@ -354,7 +348,7 @@ class Restoring {
         const position = { groupId: group, topic, partitions }
         if (partitions.length === 0) continue
         const set = () => (type === 'share' ? admin.setShareOffsets(position) : admin.setOffsets(position))
-        const mayHaveMembers = this.#followsReset && type !== 'share' && existing.has(group)
+        const mayHaveMembers = this.#followsReset && existing.has(group)
         await (mayHaveMembers ? withoutMembers(admin, group, this.#cluster.closed, set) : set())
       }
       this.#summary.groups++

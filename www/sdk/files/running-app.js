@@ -22,9 +22,10 @@ export async function withoutMembers(admin, group, closed, change) {
   const until = performance.now() + WAIT_MS
   for (;;) {
     // The model does not learn the id with which a static member has come back.
-    const members = (await admin.describeGroups([group])).groups[0].members.map(({ memberId }) => memberId)
+    const [{ members, protocolType }] = (await admin.describeGroups([group])).groups
+    const ids = members.map(({ memberId }) => memberId)
     try {
-      if (members.length > 0) await admin.removeMembers(group, members, 'the cluster is reset')
+      if (ids.length > 0) await admin.removeMembers(group, ids, 'the cluster is reset', protocolType === 'share')
       return void (await change())
     } catch (error) {
       // A member has joined or left meanwhile.

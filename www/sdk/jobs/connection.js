@@ -16,7 +16,7 @@ const PATIENCE_S = 60
 /** `isRepeat`: an earlier connection may have carried it out. @typedef {{ ok: boolean, jobs: Delivery[], isRepeat?: boolean }} Reply */
 /**
  * @typedef {{ request: Request, body?: import('./data.js').Body, sentBytes: number, jobs: Delivery[], isRepeat?: boolean,
- *   resolve: (reply: Reply) => void, reject: (error: Error) => void }} Call
+ *   isObsolete?: () => boolean, resolve: (reply: Reply) => void, reject: (error: Error) => void }} Call
  */
 
 export class Connection {
@@ -55,12 +55,15 @@ export class Connection {
     return this.#isOpen
   }
 
-  /** @param {Request} request @param {import('./data.js').Body} [body] @returns {Promise<Reply>} */
-  call(request, body) {
+  /**
+   * @param {Request} request @param {import('./data.js').Body} [body]
+   * @param {() => boolean} [isObsolete] asked before each attempt to send it @returns {Promise<Reply>}
+   */
+  call(request, body, isObsolete) {
     if (this.#ending) return Promise.reject(this.error(request, this.#ending))
     return new Promise((resolve, reject) => {
       request.call = ++this.#lastCall
-      this.#calls.set(request.call, { request, body, sentBytes: 0, jobs: [], resolve, reject })
+      this.#calls.set(request.call, { request, body, isObsolete, sentBytes: 0, jobs: [], resolve, reject })
       this.#watchdog ??= setInterval(() => this.#tick(), 1000)
       this.#send()
     })
@@ -122,7 +125,8 @@ export class Connection {
     while (this.#isOpen && !this.#readingFor && this.#lastSent < this.#lastCall && this.#sentBytes < WINDOW_BYTES) {
       const call = this.#calls.get(++this.#lastSent)
       const parts = call?.body?.parts ?? []
-      if (call && parts.every(isBytes)) this.#write(call, parts)
+      if (call?.isObsolete?.()) this.#settle(call, false)
+      else if (call && parts.every(isBytes)) this.#write(call, parts)
       else if (call) this.#readAndWrite(call, parts)
     }
   }

@@ -47,6 +47,7 @@ class Attempt {
 }
 
 export class JobWorker {
+  #link
   #failures
   #handler
   #options
@@ -64,6 +65,7 @@ export class JobWorker {
    * @param {{ concurrency: number, timeout?: number, waitWhileOffline: boolean }} options @param {() => void} closed
    */
   constructor(link, name, handler, options, closed) {
+    this.#link = link
     this.#failures = new FailureLog(name)
     this.#handler = handler
     this.#options = options
@@ -134,9 +136,12 @@ export class JobWorker {
     }
   }
 
-  /** If the server never hears it, the job runs again. @param {import('./frames.js').Request} request */
-  #tell(request) {
-    return this.#connection.call(request).catch(() => null)
+  /**
+   * If the server never hears it, the job runs again.
+   * @param {import('./frames.js').Request} request @param {() => boolean} [isObsolete]
+   */
+  #tell(request, isObsolete) {
+    return this.#connection.call(request, undefined, isObsolete).catch(() => null)
   }
 
   /** @param {Delivery} delivery */
@@ -162,6 +167,7 @@ export class JobWorker {
   async #run(delivery, attempt) {
     const { id, interruptions } = delivery
     const number = 1 + (Number(delivery.failure && fieldsOf(delivery.failure).attempts) || 0)
+    const resets = this.#link.resets?.()
     let options, data
     try {
       options = check(fieldsOf(delivery.options), RULES)
@@ -180,7 +186,9 @@ export class JobWorker {
           return attempt.signal
         },
       })
-      if (!attempt.hasSeenAbort) this.#tell({ op: 'done', id, tag: attempt.tag })
+      const done = /** @type {const} */ ({ op: 'done', id, tag: attempt.tag })
+      // Without a tag, the server goes by the id, and a restored job with that id has not run yet.
+      if (!attempt.hasSeenAbort) this.#tell(done, () => done.tag === 0 && this.#link.resets?.() !== resets)
     } catch (error) {
       if (attempt.isLost) return
       const isRejected = textOf(error, 'name') === 'RejectError'

@@ -59,7 +59,7 @@ async function open(options, signal) {
   const key = storageKeyOf(options)
   try {
     await asking(() => ownership.open(waitForTransitions(key)), signal)
-    const cluster = new ClusterTab(options.name, feed, ownership, key, options.topics)
+    const cluster = new ClusterTab(options.name, feed, ownership, key, options)
     await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
     await createStartTopics(cluster, options.topics, { signal })
     cluster.closed.throwIfAborted()
@@ -120,16 +120,18 @@ export class ClusterTab {
   #storageKey
   #queueLink
   #startTopics
+  #memoryBytes
   #unfinished
 
   /**
    * @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership
-   * @param {string} [storageKey] @param {import('../index.js').TopicSpec[]} [startTopics]
+   * @param {string} [storageKey] @param {Partial<Options>} [options]
    */
-  constructor(name, feed, ownership, storageKey, startTopics = []) {
+  constructor(name, feed, ownership, storageKey, { topics = [], memoryBytes = Infinity } = {}) {
     const isStored = storageKey !== undefined
     this.#storageKey = storageKey
-    this.#startTopics = startTopics
+    this.#startTopics = topics
+    this.#memoryBytes = memoryBytes
     this.#isStored = isStored
     this.#feed = feed
     this.#ownership = ownership
@@ -486,6 +488,9 @@ export class ClusterTab {
       reset: (refill) => this.#resetWith(refill),
       startTopics: this.#startTopics,
       unfinished: this.#unfinished,
+      // A browser that does not tell its quota gives 0.
+      capacity: async (brokers) =>
+        this.#isStored ? (await this.storage()).quota || Infinity : brokers * this.#memoryBytes,
     }
     const summary = await restore(this, file, options, target).catch((error) => {
       if (!hasJustReset || error?.why !== 'topicsExist') throw error

@@ -1,5 +1,5 @@
 // What tabmq/amqp gets of a cluster's tab. It is bundled by itself, so it can't import the cluster's classes.
-import { QUEUES_VERSION, restored } from '../base/index.js'
+import { JOURNAL_TOPIC, QUEUES_VERSION, restored } from '../base/index.js'
 import { trusted } from '../platform/index.js'
 import { workerOn } from './client-hosts.js'
 
@@ -12,6 +12,8 @@ export function queueLink(cluster, feed, ownership) {
   const tab = ownership.host
   // Lent clients count from 1.
   const worker = workerOn(tab, 0)
+  let resets = 0
+  feed.watch(({ type, topic }) => type === 'topicDeleted' && topic === JOURNAL_TOPIC && resets++)
   return {
     version: QUEUES_VERSION,
     tab,
@@ -23,6 +25,7 @@ export function queueLink(cluster, feed, ownership) {
     watch: (changed) =>
       feed.watch(({ type }) => /^owner(Changed|Gone|Failed)$/.test(type) && changed(type === 'ownerChanged')),
     storageProblem: () => feed.model.storageProblem(),
+    resets: () => resets,
     journal: () => ({ servers: cluster.bootstrapServers() }),
     connect: (host, port, end) => ownership.connect(host, port, worker, end),
     disconnect: () => cluster.closed.aborted || ownership.workerEnded(worker, false),

@@ -318,8 +318,7 @@ export interface Cluster extends AsyncDisposable {
   readonly attached: string[] | null
   /**
    * Deletes all topics and groups within milliseconds, so that tests can share a cluster. Members of groups are
-   * removed, and may join again. The requests of clients wait meanwhile. Rejects with KafkaJSDeleteGroupsError if a share
-   * group still has members; no topic is deleted then.
+   * removed, and may join again. The requests of clients wait meanwhile.
    *
    * Also deletes dynamic configs, quotas and injected faults, mends links, resumes paused brokers, and aborts open
    * transactions, which fences their producers. The `topics` of the start are there again, empty. Stopped brokers stay
@@ -408,7 +407,7 @@ export interface Cluster extends AsyncDisposable {
    * Creates the topics and groups of a snapshot. Everything is checked first, and after an error nothing of it is left.
    * Rejects with TabmqSnapshotError if the file is wrong, if one of its topics exists, or if one of its groups has
    * members. To replace what there is, set `reset`. It replaces those `topics` of the start that had no record. After
-   * `reset()` it replaces any such topic, and removes the members of its consumer groups.
+   * `reset()` it replaces any such topic, and removes the members of its groups.
    *
    * A snapshot with queues closes their connections, and resolves when the queue server runs again. It is refused if a
    * queue has messages, or if the cluster has queues and no queue server runs. The cluster's own definitions stay.

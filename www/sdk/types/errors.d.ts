@@ -77,7 +77,8 @@ export class TabmqClusterInUseError extends KafkaJSNonRetriableError {}
 /**
  * A snapshot can't be restored: the file is wrong, at `place` of `file` in the .zip; or topics or groups (`names`) are
  * in the way. `why` is the same for all errors of one kind. Nothing was created, unless `why` is 'leftOver': then the
- * restore failed for the reason `detail`, and `names` could not be removed again.
+ * restore failed for the reason `detail`, and `names` could not be removed again. With 'afterReset', a restore with the
+ * option `reset` failed for that reason, and may have deleted the cluster's data.
  */
 export class TabmqSnapshotError extends KafkaJSNonRetriableError {
   readonly why: string

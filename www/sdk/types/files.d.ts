@@ -48,7 +48,8 @@ export interface SnapshotOptions {
 export interface RestoreOptions extends SnapshotOptions {
   /**
    * Checks the file, and then resets the cluster and restores the snapshot in one step, during which the requests of
-   * clients wait. If writing fails, for example because storage is full, the cluster is left empty. Default: false.
+   * clients wait. A failure after the reset has begun is a TabmqSnapshotError whose `why` is 'afterReset'.
+   * An abort at that time leaves the cluster empty. Default: false.
    */
   reset?: boolean
 }

@@ -649,9 +649,11 @@ export class Admin {
   /**
    * Removes members from a group, as Java's `removeMembersFromConsumerGroup`. They may join again.
    * @param {string} group @param {string[]} members their ids @param {string} reason
+   * @param {boolean} [isShareGroup] Kafka has no such request for it, so this one sends each member's last heartbeat
    */
-  async removeMembers(group, members, reason) {
-    await this.#call('removeMembers', { group, members, reason })
+  async removeMembers(group, members, reason, isShareGroup) {
+    if (!isShareGroup) await this.#call('removeMembers', { group, members, reason })
+    else for (const member of members) await this.#call('removeShareMember', { group, member })
   }
 
   /** @type {Api['listTransactions']} */

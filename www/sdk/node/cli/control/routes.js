@@ -48,7 +48,13 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     await Promise.all(down.map(({ id }) => cluster.start(id)))
     const topics = new Set()
     const onProgress = (/** @type {{ topic: string }} */ { topic }) => topics.add(topic)
-    const summary = await (restore ? restore(cluster, { reset: true, onProgress }) : cluster.reset())
+    const summary = await (restore ? restore(cluster, { reset: true, onProgress }) : cluster.reset()).catch(
+      async (error) => {
+        if (error.why !== 'afterReset') throw error
+        await afterReset()
+        throw new Refusal(500, error.message)
+      },
+    )
     // A snapshot's queues bring their own users.
     if (!topics.has(JOURNAL_TOPIC)) await afterReset()
     return summary

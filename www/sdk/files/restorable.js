@@ -1,0 +1,63 @@
+// What would make a restore fail while it writes, as far as that can be known before a reset deletes the cluster's data.
+import { ConfigResourceTypes, JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
+
+/** @typedef {import('../tabs/cluster-tab.js').ClusterTab} Cluster */
+/** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
+/** @typedef {import('./restore.js').Topic} Topic */
+/** @typedef {Record<string, string>} Configs */
+
+/** @param {Cluster} cluster */
+export const runningBrokers = (cluster) =>
+  [...cluster.model.brokers.values()].filter(({ state }) => state === 'running').length
+
+/**
+ * Rejects if the records can't fit, a config is invalid, or the coordinators can't write.
+ * @param {Cluster} cluster @param {Admin} admin
+ * @param {{ topics: Topic[], groups: import('./manifest.js').GroupEntry[] }} snapshot
+ * @param {import('./restore.js').Target} target
+ */
+export async function checkRestorable(cluster, admin, { topics, groups }, { capacity }) {
+  const brokers = runningBrokers(cluster)
+  const needed = topics.reduce((sum, one) => sum + leastBytes(one) * Math.min(one.replicationFactor, brokers), 0)
+  const room = await capacity(brokers)
+  if (needed > room)
+    throw new TabmqSnapshotError('large', {
+      detail: `the records and their replicas need ${needed} bytes, and the brokers can store ${room}. Nothing was deleted`,
+    })
+  for (const configEntries of distinctConfigs(topics)) {
+    const spec = { topic: 'tabmq-config-check', numPartitions: 1, replicationFactor: 1, configEntries }
+    await admin.createTopics({ topics: [spec], validateOnly: true })
+  }
+  for (const configEntries of distinctConfigs(groups.filter(({ configs }) => Object.keys(configs).length > 0))) {
+    const resource = { type: ConfigResourceTypes.GROUP, name: groups[0].group, configEntries }
+    await admin.alterConfigs({ resources: [resource], validateOnly: true })
+  }
+  // This creates the coordinators' topic if it is missing.
+  if (groups.length > 0) await admin.describeGroups([groups[0].group])
+  if (brokers < cluster.model.brokers.size) await checkCoordinators(cluster, admin)
+}
+
+/** Their topics outlast a reset, and keep their replicas on the brokers that are down. @param {Cluster} cluster @param {Admin} admin */
+async function checkCoordinators({ model }, admin) {
+  const isRunning = (/** @type {number} */ id) => model.brokers.get(id)?.state === 'running'
+  for (const { name, internal, partitions } of (await admin.describeTopics()).topics) {
+    if (!internal || name === JOURNAL_TOPIC) continue
+    const asked = { type: ConfigResourceTypes.TOPIC, name, configNames: ['min.insync.replicas'] }
+    const { resources } = await admin.describeConfigs({ resources: [asked], includeSynonyms: false })
+    const least = Number(resources[0].configEntries[0].configValue)
+    if (partitions.some(({ replicas }) => replicas.filter(isRunning).length < Math.min(least, replicas.length)))
+      throw new TabmqSnapshotError('fewBrokers', { names: [name] })
+  }
+}
+
+/** A partition with transactions does not count, because a restore leaves some of its batches out. @param {Topic} topic */
+const leastBytes = ({ files, facts }) =>
+  facts.partitions
+    .flatMap(({ logs, leftOut }) => (leftOut.length > 0 ? [] : logs))
+    .reduce((sum, path) => sum + files[path].length, 0)
+
+/** @param {{ configs: Configs }[]} all */
+const distinctConfigs = (all) =>
+  [...new Map(all.map(({ configs }) => [JSON.stringify(configs), configs])).values()].map((configs) =>
+    Object.entries(configs).map(([name, value]) => ({ name, value })),
+  )
