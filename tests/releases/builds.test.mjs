@@ -13,7 +13,10 @@ const buildOf = (commit) =>
     stdio: ['ignore', 'pipe', 'inherit'],
   }).trim()
 
-for (const commit of RELEASES)
+/** Those with older links and databases than this build. */
+const OLDER = RELEASES.slice(0, 4)
+
+for (const commit of OLDER)
   test(`${commit} says that a link of this build is too new`, async (t) => {
     const site = await startRelease(t, buildOf(commit))
     // The page of an older release has an inline import map.
@@ -22,17 +25,21 @@ for (const commit of RELEASES)
     await says(page, '[data-scenario=bad]', /(version|format) 4/)
   })
 
-for (const commit of RELEASES)
+/** Returns a function that opens a tab of a build. All tabs have one origin. */
+async function tabsOf(t) {
+  const site = await startRelease(t)
+  const browser = await openChromium(t)
+  return async (dist) => {
+    site.deploy(dist)
+    const page = await browser.open(site.blank)
+    await page.evaluate(async () => void (await import('/releases/shop.js')))
+    return page
+  }
+}
+
+for (const commit of OLDER)
   test(`${commit} and this build take turns on a site, and nothing is lost`, async (t) => {
-    const released = buildOf(commit)
-    const site = await startRelease(t, released)
-    const browser = await openChromium(t)
-    const tabOf = async (dist) => {
-      site.deploy(dist)
-      const page = await browser.open(site.blank)
-      await page.evaluate(async () => void (await import('/releases/shop.js')))
-      return page
-    }
+    const [released, tabOf] = [buildOf(commit), await tabsOf(t)]
     const old = await tabOf(released)
     const contents = await inTab(old, 'shop', 'fill')
     await inTab(old, 'shop', 'open')
@@ -52,4 +59,21 @@ for (const commit of RELEASES)
     const again = await tabOf(fromRoot('dist'))
     await inTab(again, 'shop', 'open', { name: 'shop' })
     assert.deepEqual(await inTab(again, 'shop', 'contents'), contents)
+  })
+
+for (const commit of RELEASES.slice(OLDER.length))
+  test(`tabs of ${commit} and of this build share a cluster, and take it over from each other`, async (t) => {
+    const [released, tabOf] = [buildOf(commit), await tabsOf(t)]
+    let owner = await tabOf(released)
+    const contents = await inTab(owner, 'shop', 'fill')
+    await inTab(owner, 'shop', 'open')
+    for (const dist of [fromRoot('dist'), released]) {
+      const next = await tabOf(dist)
+      assert.equal(await inTab(next, 'shop', 'open'), 'joined')
+      assert.deepEqual(await inTab(next, 'shop', 'contents'), contents)
+      await owner.close()
+      owner = next
+      await owner.waitForFunction(() => globalThis.cluster.role === 'owner')
+      assert.deepEqual(await inTab(owner, 'shop', 'contents'), contents)
+    }
   })

@@ -9,8 +9,8 @@ import { ENGINES, fromRoot, openChromium } from '../support/browser.mjs'
 import { openPage, picture, says } from '../support/page.mjs'
 
 const LONG = { timeout: 300_000 }
-/** The database version of the last release. */
-const RELEASED = 8
+/** The database version of the last release that has an older one than this build. */
+const OLDER = 8
 
 /** A browser in which these databases are stored. */
 async function withDatabases(t, databases, settings = {}) {
@@ -25,7 +25,7 @@ async function withDatabases(t, databases, settings = {}) {
 for (const commit of RELEASES)
   for (const engine of commit === RELEASES.at(-1) ? ENGINES : /** @type {const} */ (['LevelDB'])) {
     test(
-      `a cluster of ${commit} opens whole, has every feature, and is then refused by the releases (${engine})`,
+      `a cluster of ${commit} opens whole, has every feature, and is then refused by older versions (${engine})`,
       LONG,
       async (t) => {
         const { contents, jobs, databases } = await storedBy(commit)
@@ -38,7 +38,7 @@ for (const commit of RELEASES)
         assert.deepEqual(await inTab(page, 'shop', 'useEveryFeature'), ['committed', 'committed'])
         assert.equal(await page.evaluate(() => globalThis.cluster.addBroker()), 4)
         await page.reload()
-        assert.deepEqual(await inTab(page, 'dump', 'refusals', RELEASED), Array(5).fill('VersionError'))
+        assert.deepEqual(await inTab(page, 'dump', 'refusals', OLDER), Array(5).fill('VersionError'))
       },
     )
   }

@@ -9,6 +9,7 @@ import { checkServices } from '../../www/js/services/check.js'
 import { decode, encode } from '../../www/js/setups/scenario.js'
 import { contentsOf, recordsOf } from '../support/contents.mjs'
 import { open } from '../support/node.mjs'
+import { RELEASES } from './harness.mjs'
 
 const fileOf = (release, name) => readFile(new URL(`./${release}/files/${name}`, import.meta.url))
 const inLink = async (release, name) =>
@@ -63,7 +64,7 @@ function withServices({ generators: _g, members: _m, producers: _p, demo: _d, ra
   }
 }
 
-for (const release of ['6da9f85', 'd79f899', '3576a2af', '322de5ff']) {
+for (const release of RELEASES) {
   const hasTransactions = release !== '6da9f85'
   test(`the snapshot and the exported topics of ${release} are restored whole`, async (t) => {
     const cluster = await open(t)
@@ -96,10 +97,11 @@ for (const release of ['6da9f85', 'd79f899', '3576a2af', '322de5ff']) {
   // A link leaves out default values, so a changed default or a new field needs a new version.
   test(`the scenario link of ${release} means what it meant`, async () => {
     const { scenario, unknown } = decode(await inLink(release, 'scenario'))
-    if (release === '322de5ff')
+    // Since 0.4.0, the releases have made their links from the same setup.
+    if (RELEASES.indexOf(release) >= RELEASES.indexOf('322de5ff'))
       return assert.deepEqual(
         [scenario, unknown],
-        [withServices(JSON.parse(String(await fileOf(release, '../scenario.json')))), []],
+        [withServices(JSON.parse(String(await fileOf('322de5ff', '../scenario.json')))), []],
       )
     const { topics, ...rest } = scenario
     assert.deepEqual(rest, {
@@ -130,7 +132,7 @@ const textsOf = async (name, release = 'd79f899') => [
 ]
 const call = (run, name) => JSON.parse(run.call(JSON.stringify({ [name]: {} })))
 
-for (const release of ['d79f899', '3576a2af', '322de5ff'])
+for (const release of RELEASES.slice(1))
   test(`the Lab plays the script and the lesson of ${release}, from a file and from a link`, async () => {
     await lab
     for (const text of await textsOf('script', release)) {

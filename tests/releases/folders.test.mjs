@@ -1,4 +1,4 @@
-// The data folders and the queues of releases open whole.
+// The data folders of releases, with their queues, jobs and schemas, open whole.
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -8,7 +8,9 @@ import { scratch, valuesOf } from '../package/node/folder-tools.mjs'
 import { api } from '../package/node/queue-tools.mjs'
 import { contentsOf, recordsOf } from '../support/contents.mjs'
 import { open, sendTo, until } from '../support/node.mjs'
+import { checkJobs } from './jobs.mjs'
 import { checkQueues } from './queues.mjs'
+import { checkSchemas } from './schemas.mjs'
 
 const kept = (/** @type {string} */ path) => gunzipSync(readFileSync(new URL(path, import.meta.url)))
 
@@ -21,7 +23,7 @@ async function openWhole(t, path) {
     writeFileSync(join(dataDir, name), bytes, 'base64')
   }
   const cluster = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
-  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 4, 'the releases refuse it now')
+  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 4)
   const damage = []
   cluster.on('event', (event) => ['logRecovered', 'logDamaged'].includes(event.type) && damage.push(event))
   const found = await contentsOf(cluster)
@@ -48,9 +50,16 @@ test('a data folder of version 2 opens, and gets the current version', async (t)
   assert.deepEqual([await valuesOf(await open(t, options), 'orders'), stored().version], [[Buffer.from('one')], 4])
 })
 
-for (const release of ['3576a2af', '322de5ff']) {
+for (const release of ['3576a2af', '322de5ff', '75605cbf']) {
+  const check = async (t, cluster) => {
+    await checkQueues(t, cluster)
+    if (release !== '75605cbf') return
+    await checkJobs(cluster)
+    await checkSchemas(cluster)
+  }
+
   test(`a data folder of ${release} opens whole, with its queues`, async (t) => {
-    await checkQueues(t, await openWhole(t, `${release}/folder.json.gz`))
+    await check(t, await openWhole(t, `${release}/folder.json.gz`))
   })
 
   test(`a snapshot of ${release} with queues is restored whole`, async (t) => {
@@ -60,7 +69,7 @@ for (const release of ['3576a2af', '322de5ff']) {
     // A partition whose first segments were deleted gets new offsets.
     const unnumbered = (partitions) => partitions.map((records) => records.map(({ offset: _, ...record }) => record))
     assert.deepEqual(unnumbered(await recordsOf(cluster, 'orders')), unnumbered(contents.topics.orders.partitions))
-    await checkQueues(t, cluster)
+    await check(t, cluster)
   })
 }
 

@@ -1,4 +1,4 @@
-// Lets a release fill a data folder of three brokers with topics and queues, and keeps it with a snapshot of the same cluster:
+// Lets a release fill a data folder of three brokers with topics, queues, jobs and schemas, and keeps it with its snapshot:
 //
 //   node tests/releases/make-folder.mjs COMMIT DIST      writes folder.json.gz and queues.zip.gz in tests/releases/COMMIT/
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -9,10 +9,15 @@ import { gzipSync } from 'node:zlib'
 import { filesIn, scratch } from '../package/node/folder-tools.mjs'
 import { contentsOf } from '../support/contents.mjs'
 import { defer, fromRoot, open } from '../support/node.mjs'
+import { fillJobs } from './jobs.mjs'
 import { fillQueues } from './queues.mjs'
+import { fillSchemas } from './schemas.mjs'
 
 const [commit, dist] = process.argv.slice(2)
-const { createCluster } = await import(pathToFileURL(resolve(dist, 'sdk/node.js')).href)
+const released = (/** @type {string} */ file) => import(pathToFileURL(resolve(dist, 'sdk', file)).href)
+const { createCluster } = await released('node.js')
+const { openJobs } = await released('jobs.node.js')
+const { openRegistry } = await released('registry.node.js')
 
 test(`${commit} fills a data folder`, { timeout: 300_000 }, async (t) => {
   const dataDir = scratch(t)
@@ -29,6 +34,8 @@ test(`${commit} fills a data folder`, { timeout: 300_000 }, async (t) => {
   await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '15' }] })
   await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 1, offset: '3' }] })
   await fillQueues(t, cluster)
+  await fillJobs(cluster, openJobs)
+  await fillSchemas(cluster, openRegistry)
   // `contentsOf` decodes with the wasm of this build, which a cluster must have loaded.
   await open(t, { brokers: 1, config: {} })
   const [snapshot, contents, { settings }] = [await cluster.snapshot(), await contentsOf(cluster), cluster]

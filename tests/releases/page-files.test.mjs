@@ -14,34 +14,7 @@ import { becomes, says } from '../support/page.mjs'
  * The shapes of versions that no release has written. With a release, its files take their place.
  * @type {Record<string, (known: Map<string, string[]>) => string[]>}
  */
-const UNRELEASED = {
-  'scenario.link 4': (known) => withServices(known.get('scenario.link 3')),
-  'setup.json 4': (known) => withServices(known.get('setup.json 3')),
-  'snapshot 7': (known) => [
-    ...known.get('snapshot 3'),
-    '.missing:list',
-    '.positions:list',
-    '.topics[].discarded:list',
-    '.topics[].inherited:object',
-  ],
-}
-
-/** Version 4 has services instead of the other clients. @param {string[]} shape */
-function withServices(shape) {
-  const places = [{ kind: '', name: '' }]
-  const listOf = (options, more = {}) => ({
-    services: [{ name: '', inputs: places, outputs: places, workMs: 0, rate: 0, text: '', options, ...more }],
-  })
-  const added = partsOf({
-    ...listOf(
-      { group: '', sessionTimeout: 0, partitions: 0, linger: 0, size: 0, distribution: '' },
-      { running: false, key: '', keys: 0 },
-    ),
-    rabbitmq: [listOf({ reply: '', headers: { n: 0 } })],
-    activemq: [listOf({ durable: { clientId: '', name: '' } })],
-  })
-  return [...new Set([...shape.filter((part) => !/\.(generators|members|producers|consumers)/.test(part)), ...added])]
-}
+const UNRELEASED = {}
 
 /** The place and type of each part of a JSON value. @returns {string[]} */
 function partsOf(value, place = '') {
@@ -93,7 +66,7 @@ async function filesIn(release) {
 }
 
 test('no file, link or stored value changes its shape without a new version', { timeout: 240_000 }, async (t) => {
-  const known = shapesOf(await filesIn('322de5ff'))
+  const known = shapesOf(await filesIn(RELEASES.at(-1)))
   for (const [name, shape] of Object.entries(UNRELEASED)) known.set(name, shape(known).sort())
   const today = shapesOf(await filesOf(t, fromRoot('dist')))
   for (const [name, shape] of today)

@@ -169,29 +169,30 @@ test("a run's counts are those of the clients' logs, and no order is lost", { ti
   })
 })
 
-test('the clients that 0.4.0 has saved come back as services, once', async (t) => {
-  const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
-  const saved = JSON.parse(await readFile(fromRoot('tests/releases/322de5ff/saved-clients.json'), 'utf8'))
-  await page.evaluate(async (saved) => {
-    await globalThis.tabmq.admin.createTopics({ topics: [{ topic: 'coffee-orders' }, { topic: 'generated' }] })
-    Object.assign(localStorage, saved)
-  }, saved)
-  const listed = async (broker) =>
-    (await services(page, broker).list()).map(
-      ({ name, inputs, outputs }) => `${inputs[0]?.name ?? ''}>${name}>${outputs[0]?.name ?? ''}`,
+for (const [version, commit] of Object.entries({ '0.4.0': '322de5ff', '0.5.0': '75605cbf' }))
+  test(`the clients that ${version} has saved come back as services, once`, async (t) => {
+    const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
+    const saved = JSON.parse(await readFile(fromRoot(`tests/releases/${commit}/saved-clients.json`), 'utf8'))
+    await page.evaluate(async (saved) => {
+      await globalThis.tabmq.admin.createTopics({ topics: [{ topic: 'coffee-orders' }, { topic: 'generated' }] })
+      Object.assign(localStorage, saved)
+    }, saved)
+    const listed = async (broker) =>
+      (await services(page, broker).list()).map(
+        ({ name, inputs, outputs }) => `${inputs[0]?.name ?? ''}>${name}>${outputs[0]?.name ?? ''}`,
+      )
+    await page.goto(page.url().replace(/#.*/, '&again#/play'))
+    await ready(page)
+    await says(page, '[data-group=baristas]', /latte|tick/)
+    assert.deepEqual(await listed('kafka'), [
+      ...['coffee-orders>barista-1>', 'coffee-orders>barista-2>'],
+      ...['>producer-1>coffee-orders', '>generator>generated', '>demo>coffee-orders'],
+    ])
+    for (const broker of BROKERS.slice(1))
+      assert.deepEqual(await listed(broker), ['hello>worker-1>', '>producer-1>hello'])
+    await becomes(
+      () => page.evaluate(() => Object.keys(localStorage).filter((key) => key.includes('/kafka'))),
+      ['tabmq.clients/playground/kafka'],
     )
-  await page.goto(page.url().replace(/#.*/, '&again#/play'))
-  await ready(page)
-  await says(page, '[data-group=baristas]', /latte|tick/)
-  assert.deepEqual(await listed('kafka'), [
-    ...['coffee-orders>barista-1>', 'coffee-orders>barista-2>'],
-    ...['>producer-1>coffee-orders', '>generator>generated', '>demo>coffee-orders'],
-  ])
-  for (const broker of BROKERS.slice(1))
-    assert.deepEqual(await listed(broker), ['hello>worker-1>', '>producer-1>hello'])
-  await becomes(
-    () => page.evaluate(() => Object.keys(localStorage).filter((key) => key.includes('/kafka'))),
-    ['tabmq.clients/playground/kafka'],
-  )
-  assert.equal(await page.locator('.toast.bad').count(), 0)
-})
+    assert.equal(await page.locator('.toast.bad').count(), 0)
+  })
