@@ -7365,3 +7365,39 @@ item! { storage::memory::MemoryStorage;
 #[cfg(target_arch = "wasm32")] item! { web::FilesReader;
   // broken: let _: fn(&It, &str, &js_sys::Uint8Array) -> Result<(), JsValue> = It::read;
 }
+
+// Release 75605cbf
+item! { Admin;
+  is!(Auto + Clone + Debug + Eq + PartialEq);
+}
+item! { Cluster;
+  is!(Auto + Clone + Debug + Eq + PartialEq);
+  { async fn f(a0: &It, a1: &str, a2: impl IntoIterator<Item = (i32, i64)>) -> Result<Messages, Error> { It::read(a0, a1, a2).await } }
+}
+item! { Committer;
+  fields!(It {} ..);
+  is!(Auto + Clone + Debug);
+  { fn f(a0: &It, a1: &Message) -> impl std::future::Future<Output = Result<(), Error>> + use<> { It::commit(a0, a1) } }
+}
+item! { Consumer;
+  let _: fn(&It) -> Committer = It::committer;
+  { fn f(a0: &It, a1: &Message) -> impl std::future::Future<Output = Result<(), Error>> + use<> { It::commit(a0, a1) } }
+}
+item! { ConsumerBuilder;
+  is!(Auto + Clone + Debug);
+}
+item! { Message;
+  is!(Auto + Clone + Debug + Eq + From<Record> + PartialEq);
+  { fn f<'a, T: serde::de::Deserialize<'a>>(a0: &'a It) -> Result<T, Error> { It::json::<T>(a0) } }
+}
+item! { Messages;
+  fields!(It {} ..);
+  is!(Debug + Unpin + futures_core::Stream<Item = Result<Message, Error>>);
+  { async fn f(a0: &mut It) -> Option<Result<Message, Error>> { It::next(a0).await } }
+}
+item! { Producer;
+  is!(Auto + Clone + Debug + Eq + PartialEq);
+}
+item! { Record;
+  { fn f(a0: It, a1: &(impl serde::ser::Serialize + ?Sized)) -> Result<It, Error> { It::json(a0, a1) } }
+}
