@@ -320,7 +320,7 @@ test('a RabbitMQ service has guest only if RabbitMQ would', (t) => {
   }
 })
 
-test('management.load_definitions keeps guest and says so, unless the file removes it', (t) => {
+test('management.load_definitions keeps guest and says so, unless the file removes it or others can connect', (t) => {
   const PLUGIN = 'management.load_definitions = /d.json\n'
   const volumes = ['./users.json:/d.json', './conf:/etc/rabbitmq/rabbitmq.conf']
   const environment = { RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '-rabbitmq_management load_definitions "/d.json"' }
@@ -339,6 +339,10 @@ test('management.load_definitions keeps guest and says so, unless the file remov
     const isTold = /keeps the user guest.*would refuse/.test(warnings.join())
     assert.deepEqual([queueServices[0].admitsGuest, isTold], [hasGuest, hasGuest], JSON.stringify([conf, more]))
   }
+  const files = { 'users.json': FILES['users.json'], conf: PLUGIN }
+  const { queueServices, warnings } = withServices(t, { service: mq({}, { volumes }) }, files, { isExposed: true })
+  assert.deepEqual([queueServices[0].admitsGuest, Boolean(queueServices[0].login)], [false, true])
+  assert.match(warnings.join(), /has no user guest, because --host/)
 })
 
 test("Kafka's ports and a RabbitMQ with a password don't reach each other's data, also in an older folder", async (t) => {

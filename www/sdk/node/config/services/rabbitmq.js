@@ -66,7 +66,8 @@ export function rabbitmqService(service, context) {
   const settings = rabbitmqSettings(service)
   const doubts = loginDoubts(service, settings)
   // Beside the plugin's key alone, older releases of RabbitMQ create their default user, and programs rely on it.
-  const keepsUser = [...settings.keys()].filter((key) => LOADS.test(key)).join() === OF_PLUGIN
+  const isOfPlugin = [...settings.keys()].filter((key) => LOADS.test(key)).join() === OF_PLUGIN
+  const keepsUser = isOfPlugin && !context.isExposed
   const mounted = definitionPaths(service, settings).flatMap((path) => {
     const text = files.read(path, DEFINITIONS_BYTES_MAX)
     if (text === undefined) doubts.push(`its definitions ${path} are not mounted from a file that exists`)
@@ -117,6 +118,10 @@ export function rabbitmqService(service, context) {
   if (isExtra && !context.hasUsers)
     warnings.push(
       `${name} keeps the user ${user} with its default password, whom RabbitMQ 3.10.3 and later would refuse beside ${OF_PLUGIN}. To refuse that user here too, rename the key to load_definitions`,
+    )
+  if (isOfPlugin && !keepsUser && isUnwanted && !isDefined && doubts.length === 0 && !context.hasUsers)
+    warnings.push(
+      `${name} has no user ${user}, because --host admits other machines. Log in as a user of its definitions`,
     )
   const fitting = { hosts: service.hosts, ports: amqpPorts, replaced: stored || isDefined ? undefined : user }
   const definitions = [...mounted, ...ofCommands].map((file) => ({
