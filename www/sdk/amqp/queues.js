@@ -290,6 +290,8 @@ export class Queues {
 
   /** @param {boolean} cleanly */
   #close(cleanly) {
+    const { reason } = this.#link.closed
+    if (reason?.name === 'TabmqStorageDeletedError') this.#closed.abort(reason)
     this.#closed.abort(this.#public(new KafkaJSNonRetriableError('The cluster or its queues are closed')))
     return (this.#closing ??= this.#route.close({ cleanly }).then(() => {
       this.#link.closed.removeEventListener('abort', this.#clusterClosed)

@@ -102,7 +102,7 @@ export class TabmqListenError extends KafkaJSNonRetriableError {
 }
 /**
  * The browser deleted the cluster's data while it was open, because the site data was cleared or a script asked it to. The cluster is then
- * closed, and this error is the reason of `closed` and of later calls.
+ * closed, and this error is the reason of `closed`. Later calls fail with it, or with its message.
  */
 export class TabmqStorageDeletedError extends KafkaJSNonRetriableError {}
 /** Converts an error to a plain object, which `postMessage` passes on with all its fields. */
