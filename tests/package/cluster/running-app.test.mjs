@@ -88,7 +88,7 @@ test('a snapshot replaces the data of running consumers and producers', async (t
 })
 
 test('a restore deletes nothing if it must refuse', async (t) => {
-  const { cluster, queues } = await openShop(t, { ...ALONE, memoryBytes: 2 << 20 })
+  const { cluster, queues } = await openShop(t, { ...ALONE, memoryBytes: 2 << 20, topics: ['a_b'] })
   const file = await seed(cluster)
   await cluster.reset()
   await sendTo(cluster.kafka().producer(), 'orders', 'sent after the reset')
@@ -100,14 +100,35 @@ test('a restore deletes nothing if it must refuse', async (t) => {
   const manifest = JSON.parse(strFromU8(files['manifest.json']))
   manifest.topics.at(-1).configs['cleanup.policy'] = 'shred'
   const wrong = zipSync({ ...files, 'manifest.json': strToU8(JSON.stringify(manifest)) })
+  await sendTo(cluster.kafka().producer(), 'tabmq-config-check', 'in the way')
   await assert.rejects(cluster.restore(wrong, { reset: true }), /cleanup.policy/)
   await assert.rejects(cluster.restore(file.slice(0, 100), { reset: true }), { why: 'zip' })
-  const other = await open(t, ALONE)
+  const other = await open(t, { ...ALONE, config: { 'offset.metadata.max.bytes': 5000 } })
+  await seed(other)
+  const partitions = [{ partition: 0, offset: '1', metadata: 'm'.repeat(5000) }]
+  await other.kafka().admin().setOffsets({ groupId: 'billing', topic: 'orders', partitions })
+  await assert.rejects(cluster.restore(await other.snapshot(), { reset: true }), /offset.metadata.max.bytes=5000/)
+  await other.reset()
+  await sendTo(other.kafka().producer(), 'a.b', 'collides')
+  await assert.rejects(cluster.restore(await other.snapshot(), { reset: true }), /collides with the topic a_b/)
+  await other.reset()
   for (let n = 0; n < 3; n++) await sendTo(other.kafka().producer(), 'large', ' '.repeat(900_000))
   await assert.rejects(cluster.restore(await other.snapshot(), { reset: true }), { why: 'large' })
 
   assert.deepEqual(await firstValues(cluster), ['sent after the reset'])
   assert.equal((await channel.checkQueue('orders')).messageCount, 1)
+})
+
+test('a reset waits for a restore, and a snapshot during either fails', async (t) => {
+  const cluster = await open(t, ALONE)
+  const file = await seed(cluster)
+  const snapshots = []
+  const fails = () => snapshots.push(assert.rejects(cluster.snapshot(), /restore is under way/))
+  fails()
+  const restored = cluster.restore(file, { reset: true, onProgress: () => fails() })
+  await cluster.reset()
+  assert.deepEqual([(await restored).records, await cluster.kafka().admin().listTopics()], [SEEDED.length, []])
+  assert.equal((await Promise.all(snapshots)).length, 3)
 })
 
 test('a restore with too few brokers for its groups keeps the data', async (t) => {
@@ -203,5 +224,6 @@ test('the control port loads its snapshot again while kafkajs keeps running', as
     assert.equal(response.status, 200, await response.text())
     await hasRead(admin, 'billing', seen)
   }
-  assert.equal((await fetch(`${url}/restore?reset=yes`, { method: 'POST', body: file })).status, 400)
+  for (const query of ['reset=yes', 'reset=true&dryRun=true'])
+    assert.equal((await fetch(`${url}/restore?${query}`, { method: 'POST', body: file })).status, 400)
 })

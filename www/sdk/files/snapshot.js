@@ -71,8 +71,17 @@ export async function withAdmin(cluster, given, work) {
   }
 }
 
+/**
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {import('../index.js').SnapshotOptions} given
+ * @param {HoldQueues} holdQueues @param {import('./unfinished.js').UnfinishedRestores} restores
+ */
+export function takeSnapshot(cluster, given, holdQueues, restores) {
+  const { signal } = check(given, OPTIONS)
+  return restores.undisturbed((own) => saveCluster(cluster, { ...given, signal: own }, holdQueues), signal)
+}
+
 /** @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {any} given @param {HoldQueues} holdQueues */
-export function takeSnapshot(cluster, given, holdQueues) {
+function saveCluster(cluster, given, holdQueues) {
   return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
     const ids = new Map((await admin.describeTopics()).topics.map(({ name, topicId }) => [name, topicId]))
     checkNoRestore([...ids.keys()])
@@ -129,6 +138,7 @@ export function takeSnapshot(cluster, given, holdQueues) {
       // A restore writes them first, so that consumers find the schema of each record.
       results.splice(Number(ids.has(JOURNAL_TOPIC)), 0, await save(SCHEMAS_TOPIC))
     }
+    signal?.throwIfAborted()
     const saved = new Set(names)
     for (const byTopic of groups.flatMap(({ offsets, metadata }) => [offsets, metadata]))
       for (const topic of Object.keys(byTopic)) if (!saved.has(topic)) delete byTopic[topic]

@@ -1,6 +1,6 @@
 // Undoes a restore whose process or tab has ended. Before it changes anything, a restore lists its topics and groups in the
 // topic `__tabmq_restore`, one JSON record each. At its end it adds `{ "done": true }`, and deletes that topic.
-import { ConfigResourceTypes, JOURNAL_TOPIC, TabmqSnapshotError, messageOf } from '../base/index.js'
+import { ConfigResourceTypes, JOURNAL_TOPIC, KafkaJSError, TabmqSnapshotError, messageOf } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Admin, KEEP, askUntil, decodeBatches } from '../kafka/index.js'
 import { exportTopic } from './export.js'
@@ -29,6 +29,8 @@ export class UnfinishedRestores {
   #isRecorded
   #isShared
   /** @type {Promise<unknown>} */ #last = Promise.resolve()
+  #isRunning = false
+  /** @type {Set<AbortController>} */ #snapshots = new Set()
 
   /**
    * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {import('../events/feed.js').Feed} feed
@@ -65,15 +67,34 @@ export class UnfinishedRestores {
   }
 
   /**
-   * Runs a restore when no other one is under way or left over.
+   * Runs a restore or reset when no other one is under way or left over.
    * @template T @param {() => Promise<T>} restore
    * @param {{ signal?: AbortSignal, resets: boolean }} how `resets`: it deletes what is left over by itself
    */
   alone(restore, { signal, resets }) {
     return this.#inTurn(async () => {
       if (this.#isMarked && !resets) await this.#undo(false)
-      return restore()
+      this.#isRunning = true
+      for (const snapshot of this.#snapshots) snapshot.abort(disturbed())
+      return restore().finally(() => (this.#isRunning = false))
     }, signal)
+  }
+
+  /**
+   * Runs a snapshot with a signal that a restore or reset of this tab aborts, too.
+   * @template T @param {(signal: AbortSignal) => Promise<T>} snapshot @param {AbortSignal} [signal]
+   */
+  async undisturbed(snapshot, signal) {
+    signal?.throwIfAborted()
+    if (this.#isRunning) throw disturbed()
+    const own = new AbortController()
+    const abort = () => own.abort(signal?.reason)
+    signal?.addEventListener('abort', abort)
+    this.#snapshots.add(own)
+    return snapshot(own.signal).finally(() => {
+      signal?.removeEventListener('abort', abort)
+      this.#snapshots.delete(own)
+    })
   }
 
   /**
@@ -190,6 +211,8 @@ export class UnfinishedRestores {
     await Promise.all((await admin.describeCluster()).brokers.map(learns))
   }
 }
+
+const disturbed = () => new KafkaJSError('A restore is under way, or a reset. Take the snapshot when it has ended.')
 
 /** True if the topic has a record with a later timestamp. @param {Admin} admin @param {string} topic @param {number} timestamp */
 async function hasLater(admin, topic, timestamp) {

@@ -474,7 +474,7 @@ export class ClusterTab {
 
   /** Saves all topics, groups and durable queues in one file. @type {Api['snapshot']} */
   async snapshot(options = {}) {
-    return takeSnapshot(this, options, this.#holdQueues)
+    return takeSnapshot(this, options, this.#holdQueues, this.#unfinished)
   }
 
   /** Creates what a snapshot contains. @type {Api['restore']} */
@@ -504,7 +504,8 @@ export class ClusterTab {
   /** Makes the cluster as it was at its start. @type {Api['reset']} */
   async reset(options = {}) {
     this.closed.throwIfAborted()
-    await changing(options, () => this.#resetWith({ fill: async () => {} }))
+    const reset = () => this.#resetWith({ fill: async () => {} })
+    await changing(options, () => this.#unfinished.alone(reset, { resets: true }))
     this.#hasJustReset = true
     nextTask(() => (this.#hasJustReset = false))
   }

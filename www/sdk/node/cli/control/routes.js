@@ -74,6 +74,9 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
   async function restoreUpload({ request, query }) {
     const resets = query.get('reset') ?? 'false'
     if (resets !== 'true' && resets !== 'false') throw new Refusal(400, 'reset must be true or false.')
+    const unknown = [...query.keys()].find((name) => name !== 'reset')
+    if (unknown && resets === 'true') throw new Refusal(400, 'The only parameter is reset.')
+    if (unknown) console.warn('tabmq: POST /restore ignores all parameters but reset')
     const { persisted } = await cluster.storage()
     const [body, size] = [request.iterator({ destroyOnReturn: false }), Number(request.headers['content-length'] ?? 0)]
     const copy = await received('the file', body, persisted, size).catch((error) => {
