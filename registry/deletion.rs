@@ -48,7 +48,7 @@ pub fn version(state: &State, request: &Request, subject: &str, number: &str) ->
         }
         (true, _) => tombstones(state, &[version]),
         (false, true) => {
-            let record = version.stored.key().record(&Stored { deleted: true, ..version.read()?.clone() });
+            let record = Stored { deleted: true, ..version.read()?.clone() }.record();
             let is_last = state.versions(subject, false).nth_back(1).is_none();
             if is_last { with_settings_reset(state, subject, record) } else { vec![record] }
         }

@@ -10,10 +10,11 @@
 
 use apache_avro::Uuid;
 use md5::{Digest, Md5};
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde::{Deserialize, Deserializer, Serialize, de};
+use serde_json::{Map, Value, json};
 
 use crate::answer::to_json;
+use crate::protobuf::NOTE;
 use crate::schema::AVRO;
 
 pub const HIGHEST_ID: &str = "tabmq.highest-id";
@@ -83,7 +84,7 @@ pub struct Stored {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub references: Option<Vec<Reference>>,
     pub schema: String,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "flag")]
     pub deleted: bool,
     /// What other registries add, which is kept when the record is rewritten.
     #[serde(flatten)]
@@ -93,6 +94,17 @@ pub struct Stored {
 impl Stored {
     pub fn key(&self) -> Key {
         Key { version: Some(self.version), magic: 1, ..Key::new(KeyType::Schema, Some(&self.subject)) }
+    }
+
+    /// tabmq 0.5.0 would take the records of a text with [`NOTE`] for other messages. It refuses a version whose `deleted`
+    /// is a number, while Confluent reads that as a boolean.
+    pub fn record(&self) -> Record {
+        if !self.schema.starts_with(NOTE) {
+            return self.key().record(self);
+        }
+        let mut value = json!(self);
+        value["deleted"] = u8::from(self.deleted).into();
+        self.key().record(&value)
     }
 
     pub fn guid(&self) -> Uuid {
@@ -109,6 +121,14 @@ impl Stored {
 
     pub fn has_contract(&self) -> bool {
         first_set(&self.others, &["metadata", "ruleSet"]).is_some()
+    }
+}
+
+fn flag<'de, D: Deserializer<'de>>(input: D) -> Result<bool, D::Error> {
+    match Value::deserialize(input)? {
+        Value::Bool(flag) => Ok(flag),
+        number if number == 0 || number == 1 => Ok(number == 1),
+        _ => Err(de::Error::custom("expected a boolean")),
     }
 }
 

@@ -23,7 +23,9 @@ pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
     let candidate = Candidate::new(state, request, subject)?;
     let (id, number, warnings) = (candidate.id, candidate.number, candidate.parsed.warnings());
     let is_asked_for = |known: &Stored| {
-        id.is_none_or(|id| id == known.id) && number.is_none_or(|number| number == known.version)
+        id.is_none_or(|id| id == known.id)
+            && number.is_none_or(|number| number == known.version)
+            && (candidate.is_file || candidate.counts_like(known))
     };
     if let Some(known) = candidate.in_subject(false, false, &is_asked_for) {
         return Ok(registered(&known.stored, warnings));
@@ -47,7 +49,7 @@ pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
         None => candidate.into_new(id.map_or_else(|| state.next_id(), Ok)?),
     };
     let stored = Stored { subject: subject.into(), version, ..schema };
-    let record = stored.key().record(&stored);
+    let record = stored.record();
     if record.value.as_ref().is_some_and(|value| value.len() > VALUE_BYTES_MAX) {
         return Err(invalid_schema(format!(
             "Its record in _schemas is longer than {VALUE_BYTES_MAX} bytes."
@@ -68,8 +70,15 @@ fn registered(stored: &Stored, warnings: Vec<String>) -> Answer {
 pub fn look_up(state: &State, request: &Request, subject: &str) -> Outcome {
     let with_deleted = request.flag("deleted");
     lookup::latest(state, subject, with_deleted)?;
-    let known = Candidate::new(state, request, subject)?.in_subject(true, with_deleted, &|_| true);
-    lookup::show_version(state, request, known.ok_or_else(|| Code::NoSchema.because("Schema not found"))?)
+    let candidate = Candidate::new(state, request, subject)?;
+    let known = candidate.in_subject(true, with_deleted, &|_| true).ok_or_else(|| {
+        Code::NoSchema.because(if candidate.parsed.protobuf().is_some_and(protobuf::Schema::declares_entries) {
+            "Schema not found. A .proto file with a message after a map is found only with normalize.schemas=true"
+        } else {
+            "Schema not found"
+        })
+    });
+    lookup::show_version(state, request, known?)
 }
 
 /// Compares with `only` that version, or else with those that a registration would.
@@ -105,6 +114,8 @@ struct Candidate<'a> {
     parsed: Parsed,
     text: String,
     normalize: bool,
+    /// Nothing says how the sender counts the entries of maps, so a version of 0.5.0 keeps its id.
+    is_file: bool,
     identity: Uuid,
 }
 
@@ -132,15 +143,23 @@ impl<'a> Candidate<'a> {
         let [id, number] = [body.id, body.version].map(|given| given.filter(|given| *given > 0));
         let mut parsed = references::parse(state, &sent).map_err(invalid_schema)?;
         // An imported id has records already.
-        if id.is_none()
-            && let Some(text) = parsed.protobuf().and_then(|it| it.as_meant(request.flag("normalize")))
-        {
+        let new_protobuf = parsed.protobuf().filter(|_| id.is_none());
+        let is_renumbered = request.flag("normalize") && new_protobuf.is_some_and(|it| it.declares_entries());
+        let is_file = !is_renumbered && !sent.schema.starts_with(protobuf::NOTE);
+        if let Some(text) = new_protobuf.and_then(|it| it.as_meant(is_renumbered)) {
             sent.schema = text;
             parsed = references::parse(state, &sent).map_err(invalid_schema)?;
         }
         let normalize = request.flag("normalize") || settings::normalizes(state, subject);
         let identity = digest(&parsed.identity(normalize), &[]);
-        Ok(Self { state, subject, sent, id, number, text: parsed.text(), parsed, normalize, identity })
+        let text = parsed.text();
+        Ok(Self { state, subject, sent, id, number, text, parsed, normalize, is_file, identity })
+    }
+
+    /// False for an equal text of 0.5.0, whose id counts the entries that this schema does not.
+    fn counts_like(&self, known: &Stored) -> bool {
+        let is_old = |parsed: Parsed| parsed.protobuf().is_some_and(protobuf::Schema::is_old);
+        !self.text.starts_with(protobuf::NOTE) || !references::parse(self.state, known).is_ok_and(is_old)
     }
 
     fn is_spelled_like(&self, Version { stored, .. }: &Version) -> bool {
@@ -185,7 +204,7 @@ impl<'a> Candidate<'a> {
         let newest = |fits: &dyn Fn(&Version) -> bool| {
             self.state
                 .versions(self.subject, with_deleted)
-                .rfind(|known| counts(&known.stored) && fits(known))
+                .rfind(|known| fits(known) && counts(&known.stored))
         };
         let resembles = |known: &Version| {
             (self.sent.references().is_empty() || self.has_references(known, true))
@@ -201,7 +220,9 @@ impl<'a> Candidate<'a> {
         let by = |text: &str| By::Fingerprint(fingerprint(self.sent.kind(), text, self.sent.references()));
         let similar = self.state.find(by(&self.text)).chain(self.state.find(by(&self.sent.schema)));
         let deleted = self.state.versions(self.subject, true).rev().filter(|known| !known.is_live());
-        deleted.chain(similar).find(|known| !known.stored.has_contract() && self.equals(known))
+        deleted.chain(similar).find(|known| {
+            !known.stored.has_contract() && self.equals(known) && self.counts_like(&known.stored)
+        })
     }
 
     /// An import overwrites nothing. Returns a version that has the id already.

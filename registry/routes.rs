@@ -76,6 +76,9 @@ fn route(state: &State, method: &str, request: &Request) -> Outcome {
         ("PUT", ["mode"] | ["mode", _]) => settings::put_mode(state, request, scope()?),
         ("DELETE", ["mode"] | ["mode", _]) => settings::MODE.delete(state, scope()?),
 
+        ("GET", ["v1", "metadata", "version"]) => {
+            Ok(Answer::json(json!({ "version": env!("CARGO_PKG_VERSION"), "commitId": "unknown" })))
+        }
         ("GET", ["contexts"]) => Ok(Answer::json(["."])),
         (_, ["contexts", ..]) => Err(unsupported("schema contexts")),
         (_, ["exporters", ..]) => Err(unsupported("exporters")),

@@ -65,8 +65,18 @@ impl Schema {
     }
 
     /// One line of JSON for a key or value in which `schemaId`, given the same arguments, finds an id.
-    pub fn decode(&self, bytes: &[u8], header: Option<Vec<u8>>) -> Result<String, JsError> {
-        thrown(self.0.decode(&payload(bytes, header)?, FRAMED))
+    /// With `keeps_names`, Protobuf's fields are named as in their file.
+    pub fn decode(
+        &self,
+        bytes: &[u8],
+        header: Option<Vec<u8>>,
+        keeps_names: Option<bool>,
+    ) -> Result<String, JsError> {
+        let bytes = payload(bytes, header)?;
+        thrown(match self.0.protobuf().filter(|_| keeps_names == Some(true)) {
+            Some(schema) => schema.decode_with_names(&bytes, FRAMED),
+            None => self.0.decode(&bytes, FRAMED),
+        })
     }
 
     /// The full name of the Protobuf message as which `decode` reads the same arguments. The other formats have none.

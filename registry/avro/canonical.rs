@@ -30,7 +30,12 @@ impl Rewriter {
             Value::String(name) if !PRIMITIVES.contains(&name.as_str()) => {
                 let spellings = [self.full_name(name, namespace)?, format!(".{name}")];
                 let found = spellings.into_iter().find(|full| self.defined.contains(full));
-                *name = found.ok_or_else(|| format!("The type {:?} is not defined.", excerpt(name)))?;
+                *name = found.ok_or_else(|| {
+                    format!(
+                        "The type {:?} is not defined before its first use, or in a reference.",
+                        excerpt(name)
+                    )
+                })?;
             }
             Value::Array(branches) => {
                 self.reserve(branches.len() * 100)?;

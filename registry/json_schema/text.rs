@@ -36,7 +36,7 @@ pub fn compact(text: &str, what: &str) -> Result<String, String> {
             _ => {}
         }
         if depth > DEPTH_MAX {
-            return Err(format!("The {what} is nested more than {DEPTH_MAX} levels deep."));
+            return Err(format!("The {what}'s brackets are nested more than {DEPTH_MAX} levels deep."));
         }
         out.push_str(piece);
     }

@@ -1,11 +1,13 @@
 //! Links a file with its imports. protox's own compiler is not used: each file must be checked before it is linked.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use prost_reflect::prost::{Message, encoding};
 use prost_reflect::prost_types::FileDescriptorProto;
 use prost_reflect::{DescriptorPool, FileDescriptor, ReflectMessage};
+use regex_lite::Regex;
 
 use super::check::Check;
 use super::wire::Budget;
@@ -84,7 +86,8 @@ impl Linker<'_> {
         // No .proto file is valid base64.
         let Ok(given) = BASE64_STANDARD.decode(text.trim()) else {
             self.check.text(text)?;
-            let parsed = protox::file::File::from_source(name, &ascii(text));
+            let parse = |text: &str| protox::file::File::from_source(name, &ascii(text));
+            let parsed = parse(text).or_else(|error| parse(&with_quoted_bytes(text)).map_err(|_| error));
             let file =
                 parsed.map_err(|error| match format!("{error:?}").strip_prefix(&format!("{name}:")) {
                     Some(located) => format!("Line {located}."),
@@ -142,6 +145,12 @@ impl Linker<'_> {
             self.add(name, &builtin::source(name).ok_or_else(missing)?)
         }
     }
+}
+
+/// Java's client prints the default of `bytes` without quotes.
+fn with_quoted_bytes(text: &str) -> Cow<'_, str> {
+    let field = Regex::new(r"(\bbytes \w+ = \d+ \[[^;]*?\bdefault = )(\w*)(,?\n|\];)");
+    field.expect("a constant pattern").replace_all(text, "$1\"$2\"$3")
 }
 
 /// protox's lexer recurses for each byte of other characters. Only strings and comments have them, so escapes mean the same.

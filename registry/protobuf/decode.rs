@@ -14,8 +14,8 @@ use crate::format::JSON_BYTES_MAX;
 
 type Result<T = ()> = std::result::Result<T, Misfit>;
 
-pub fn decode(message: &MessageDescriptor, bytes: &[u8]) -> super::Result<String> {
-    let mut decoder = Decoder::default();
+pub fn decode(message: &MessageDescriptor, bytes: &[u8], keeps_names: bool) -> super::Result<String> {
+    let mut decoder = Decoder { keeps_names, ..Decoder::default() };
     decoder.message(message, &[bytes]).and_then(|()| decoder.finish()).map_err(|it| it.sentence(message))
 }
 
@@ -24,6 +24,8 @@ pub struct Decoder {
     pub budget: Budget,
     out: Vec<u8>,
     depth: usize,
+    /// Fields are named as in the file, instead of in camel case.
+    keeps_names: bool,
 }
 
 impl Decoder {
@@ -117,7 +119,8 @@ impl Decoder {
                 own = &own[own.partition_point(|it| it.whole.as_ptr() <= *rival)..];
             }
             if !own.is_empty() || !field.supports_presence() {
-                self.member(field.json_name(), &(&field).into(), own)?;
+                let name = if self.keeps_names { field.name() } else { field.json_name() };
+                self.member(name, &(&field).into(), own)?;
             } else if field.is_required() {
                 return Err(format!("the required field {} is missing", field.name()).into());
             }

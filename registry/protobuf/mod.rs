@@ -55,8 +55,8 @@ impl Schema {
         let Some(name) = name else { return Ok(all().next().ok_or("The schema has no message.")?) };
         let name = name.trim_start_matches('.');
         let mut short = all().filter(|message| message.name() == name);
-        all()
-            .find(|message| message.full_name() == name)
+        (self.file.parent_pool().get_message_by_name(name))
+            .filter(|message| message.parent_file() == self.file && !message.is_map_entry())
             .or_else(|| all().find(|message| local_name(message) == name))
             .or_else(|| short.next().filter(|_| short.next().is_none()))
             .ok_or_else(|| {
@@ -76,6 +76,12 @@ impl Schema {
             }
         }
         Ok((self.message(payload.message)?, bytes))
+    }
+
+    /// Like `decode`, with the fields' names as they are in the file.
+    pub fn decode_with_names(&self, bytes: &[u8], payload: Payload) -> Result<String> {
+        let (message, bytes) = self.split(bytes, payload)?;
+        decode::decode(&message, bytes, true)
     }
 
     fn read(text: &str, imports: &[Import]) -> Result<Self> {
@@ -139,14 +145,14 @@ impl Format for Schema {
 
     fn decode(&self, bytes: &[u8], payload: Payload) -> Result<String> {
         let (message, bytes) = self.split(bytes, payload)?;
-        decode::decode(&message, bytes)
+        decode::decode(&message, bytes, false)
     }
 
     fn encode(&self, json: &str, payload: Payload) -> Result<Vec<u8>> {
         let message = self.message(payload.message)?;
         let mut bytes = encode::encode(&message, json).map_err(brief)?;
         // This finds missing required fields, and all else that would make the record unreadable.
-        decode::decode(&message, &bytes)?;
+        decode::decode(&message, &bytes, false)?;
         if payload.has_indexes {
             bytes.splice(..0, wire::indexes(&self.numbering.indexes(&message)));
         }

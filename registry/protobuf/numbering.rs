@@ -52,7 +52,9 @@ impl Numbering {
 
     pub fn message_at(&self, file: &FileDescriptor, indexes: &[usize]) -> Option<MessageDescriptor> {
         let (first, rest) = indexes.split_first()?;
-        let outermost = file.messages().nth(*first)?;
+        // `messages().nth()` takes linear time.
+        let name = file.file_descriptor_proto().message_type.get(*first)?.name();
+        let outermost = file.parent_pool().get_message_by_name(&format!("{}.{name}", file.package_name()))?;
         rest.iter().try_fold(outermost, |outer, index| self.read(&outer).into_iter().nth(*index)?)
     }
 
@@ -113,17 +115,24 @@ impl Schema {
         let is_read = || self.is_found_in(stored, Numbering::read);
         if theirs.is_old {
             // Java's reader does not count the entries that its writer declared.
-            let is_kept = is_lookup || self.is_descriptor || ours.declared.is_empty();
+            let is_kept = is_lookup || !self.declares_entries();
             return !ours.implied.is_empty() || (is_kept && is_read());
         }
         self.is_found_in(stored, Numbering::written) || (is_lookup && theirs.declared.is_empty() && is_read())
     }
 
+    pub fn is_old(&self) -> bool {
+        self.numbering.is_old
+    }
+
+    /// Java's client prints such a text. With `normalize.schemas`, it counts no entries all the same.
+    pub fn declares_entries(&self) -> bool {
+        !self.is_descriptor && !self.numbering.declared.is_empty()
+    }
+
     /// Another text for what the sender of this one means, if there is one.
-    /// With `normalize.schemas`, Java's client counts no entries, even those that it declares.
-    pub fn as_meant(&self, normalize: bool) -> Option<String> {
-        let is_undeclared = normalize && !self.is_descriptor && !self.numbering.declared.is_empty();
-        (is_undeclared || self.numbering.is_old).then(|| format!("{NOTE}{}", self.bare))
+    pub fn as_meant(&self, is_renumbered: bool) -> Option<String> {
+        (is_renumbered || self.numbering.is_old).then(|| format!("{NOTE}{}", self.bare))
     }
 
     fn is_found_in(&self, stored: &Self, slots: fn(&Numbering, &MessageDescriptor) -> Slots) -> bool {

@@ -1,8 +1,10 @@
 // The registry's REST API, and its records in _schemas.
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { openRegistry } from '../../../dist/sdk/registry.node.js'
 import { open, until } from '../../support/node.mjs'
+import { fromRoot } from '../../support/root.mjs'
 
 const topic = '_schemas'
 const avro = (name, ...fields) => ({ schema: JSON.stringify({ type: 'record', name, fields }) })
@@ -56,7 +58,7 @@ async function start(t, messages = []) {
     await until('the topic is read', () => last.has('end'))
     return [...last].map(([key, value]) => ({ key, value })).filter(({ value }) => value)
   }
-  return { ask, steps, compacted }
+  return { ask, steps, compacted, kafka }
 }
 
 test('one schema has one id, by which it is found and listed', async (t) => {
@@ -280,6 +282,16 @@ test("another registry's records load, and keep their fields", async (t) => {
   const { key, value } = stored('contract', 3, 5, { ...extras, deleted: true })
   assert.deepEqual(JSON.parse(left.find((record) => record.key === key).value), JSON.parse(value))
   assert.ok(!left.some((record) => record.key.includes('karapace')))
+})
+
+test('the registry names its cluster and its version', async (t) => {
+  const { ask, kafka } = await start(t)
+  const { clusterId } = await kafka.admin().describeCluster()
+  assert.equal((await ask('GET /v1/metadata/id')).scope.clusters['kafka-cluster'], clusterId)
+  assert.equal(
+    (await ask('GET /v1/metadata/version')).version,
+    JSON.parse(readFileSync(fromRoot('package.json'), 'utf8')).version,
+  )
 })
 
 test('an unreadable record keeps its id, and stops new ids if it shows none', async (t) => {

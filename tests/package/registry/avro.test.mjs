@@ -41,7 +41,7 @@ test('schemas from Java are accepted, and invalid ones say why', () => {
   })
   const imports = { a: record('x.A', { c: color('A') }), b: record('x.B', { a: 'A', c: color('A') }) }
   assert.equal(parse(['x.B', 'x.A'], imports).example(), '{"x.B":{"a":{"c":"A"},"c":"A"}}')
-  assert.throws(() => parse(record('R', { a: 'strng' })), /"strng" is not defined/)
+  assert.throws(() => parse(record('R', { a: 'strng' })), /"strng" is not defined before its first use/)
   assert.throws(() => parse(record('R', { 'a-b': 'int' })), /field name "a-b"/)
   assert.throws(() => parse(record('R', { a: color('A'), b: color('B') })), /Color is defined twice/)
   assert.throws(() => parse(['int', 'int']), /duplicate/)

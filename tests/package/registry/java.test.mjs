@@ -1,4 +1,4 @@
-// What Confluent's Java serializers 8.1 send, and how they read the answers.
+// What Confluent's Java serializers 8.1.5 send, and how they read the answers.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -20,7 +20,7 @@ const NESTED = `  message Paid {
     string id = 1;
   }
 `
-/** Java's print of a file, or of a generated class after normalizing. */
+/** Java's print of a file. */
 const SHORT = `syntax = "proto3";
 package shop;
 
@@ -29,7 +29,7 @@ message Order {
 
 ${NESTED}}
 `
-/** Java's print of a generated class. */
+/** Java's print of a generated class, also with normalize.schemas. */
 const SPELLED = `syntax = "proto3";
 package shop;
 
@@ -79,6 +79,28 @@ test('a message that follows a map is read as it was written', () => {
   assert.equal(register(SPELLED), 1)
 })
 
+test('a text that 0.5.0 would misread is stored so that 0.5.0 refuses it', () => {
+  const { ask, log } = startRegistry()
+  for (const text of [SPELLED, SHORT]) ask('/subjects/s/versions', proto(text))
+  assert.deepEqual(startRegistry(log).ask('/subjects/s/versions'), [1, 2])
+  ask('/subjects/s/versions/2', undefined, 'DELETE')
+  assert.deepEqual(
+    log.map(({ value }) => JSON.parse(value).deleted),
+    [false, 0, 1],
+  )
+  const restarted = startRegistry(log).ask
+  assert.deepEqual(restarted('/subjects/s/versions'), [1])
+  assert.equal(restarted('/schemas/ids/2').schema, ask('/schemas/ids/2').schema)
+})
+
+test("a text from Confluent's _schemas is not taken for one of 0.5.0", () => {
+  const version = { subject: 's', version: 1 }
+  const key = JSON.stringify({ keytype: 'SCHEMA', ...version, magic: 1 })
+  const { ask } = startRegistry([{ key, value: JSON.stringify({ ...version, id: 7, ...proto(SHORT) }) }])
+  assert.equal(ask('/subjects/s/versions?normalize=true', proto(SPELLED)).id, 7)
+  assertRead(ask, 7, 1, 'Refunded')
+})
+
 test('a generated class finds its file, unless its records would be read as other messages', () => {
   const { ask } = startRegistry()
   const find = (subject, file, generated, query = '') => {
@@ -90,6 +112,7 @@ test('a generated class finds its file, unless its records would be read as othe
   assert.equal(find('none', ...without('Paid|Refunded')), 1)
   assert.equal(find('one', ...without('Refunded')), 1)
   assert.equal(find('two', SHORT, SPELLED), 40403)
+  assert.match(ask('/subjects/two', proto(SPELLED)).message, /normalize\.schemas=true/)
   assert.equal(find('two', SHORT, SPELLED, '?normalize=true'), 1)
 
   const [file, generated] = without('Refunded')
@@ -112,6 +135,10 @@ test("a .proto file and Java's print of it are one schema", () => {
     [
       extensible + extend('A', 1) + extend('B', 2) + extend('A', 3),
       extensible + extend('A', 1) + extend('A', 3) + extend('B', 2),
+    ],
+    [
+      'message M { optional bytes a = 1 [default = "ab"]; optional bytes b = 2 [deprecated = true, default = ""]; }',
+      'message M {\n  optional bytes a = 1 [default = ab];\n  optional bytes b = 2 [\n    deprecated = true,\n    default = \n  ];\n}\n',
     ],
     [proto3('message M { message A {} message B {} }'), proto3('message M { message B {} message A {} }'), 2],
     [proto3(`message M { int32 a = 1; ${note} }`), proto3(`message M { ${note} int32 a = 1; }`), 2],
@@ -190,4 +217,10 @@ test('the schemas that 0.5.0 stored keep their ids and texts, and read its recor
   const { id, version } = ask('/subjects/generated/versions', proto(SPELLED))
   assert.equal(version, 2)
   assertRead(ask, id, 1, 'Paid')
+  // With normalize.schemas, it is tabmq that would count the stored text otherwise.
+  const normalized = ask('/subjects/generated/versions?normalize=true', proto(SPELLED))
+  assert.equal(normalized.version, 3)
+  assert.equal(ask('/subjects/generated?normalize=true', proto(SPELLED)).id, normalized.id)
+  assertRead(ask, normalized.id, 1, 'Refunded')
+  assert.equal(ask('/subjects/new/versions', proto(SHORT)).id, normalized.id)
 })

@@ -66,12 +66,15 @@ export class Schema {
 
   /**
    * One line of JSON for a whole key or value.
-   * @param {Uint8Array} bytes @param {{ header?: Uint8Array | null, message?: string, framed?: boolean }} [how]
-   *   `framed`: the bytes or the header name a schema. `message`: Protobuf's, for bytes that are not framed
+   * @param {Uint8Array} bytes @param {{ header?: Uint8Array | null, message?: string, framed?: boolean,
+   *   keepsNames?: boolean }} [how] `framed`: the bytes or the header name a schema. `message`: Protobuf's, for bytes that
+   *   are not framed. `keepsNames`: the fields of a framed Protobuf message are named as in its file
    * @returns {string}
    */
-  decode(bytes, { header, message, framed = (this.id ?? this.guid) !== undefined } = {}) {
-    return this.#parser.use([this], ([own]) => (framed ? own.decode(bytes, header) : own.decodeBare(bytes, message)))
+  decode(bytes, { header, message, keepsNames, framed = (this.id ?? this.guid) !== undefined } = {}) {
+    return this.#parser.use([this], ([own]) =>
+      framed ? own.decode(bytes, header, keepsNames) : own.decodeBare(bytes, message),
+    )
   }
 
   /**

@@ -65,6 +65,7 @@ export class Store {
 
   /** @param {Call} call @param {Attempts} attempts @returns {Promise<Answer>} */
   async answer(call, attempts) {
+    if (call.method === 'GET' && call.target === '/v1/metadata/id') return this.#retry(attempts, () => this.#identify())
     const { answer, records } = await this.#retry(attempts, async () => (await this.read()).decide(call))
     if (records.length === 0) return answer
     /** @type {Change} */ const change = { call, attempts }
@@ -111,6 +112,13 @@ export class Store {
     this.#isClosed = true
     this.forget()
     void this.#admin.disconnect()
+  }
+
+  /** The only answer that does not follow from the log. */
+  async #identify() {
+    const { clusterId } = await this.#admin.describeCluster()
+    const clusters = { 'kafka-cluster': clusterId, 'schema-registry-cluster': 'schema-registry' }
+    return { status: 200, body: JSON.stringify({ scope: { path: [], clusters } }) }
   }
 
   #disconnect() {
