@@ -28,6 +28,7 @@ async function start(t) {
   const at = `--json --bootstrap-server ${addresses[0]}`
   /** @type {Map<string, number>} */ const counts = new Map()
   return {
+    broker: `--bootstrap-server ${addresses[0]}`,
     registry: `--registry ${addresses.registryUrl}`,
     /** @param {string} subject @param {string} schema @returns {Promise<{ id: number, guid: string }>} */
     async register(subject, schema, schemaType = 'AVRO') {
@@ -113,6 +114,9 @@ test('numbers, and bytes that were not decoded, keep their bytes', async (t) => 
   assert.match(await produce('new', line, '--sync'), /Line 1.*new timestamp.*parse\.timestamp=true/)
   assert.ok(JSON.parse(await consume('new')).timestamp > JSON.parse(line).timestamp)
   assert.match(await produce('half', '{"value":"\\ud83d"}', '--sync', 1), /half of a surrogate pair/)
+  const float = '--property value.serializer=FloatSerializer'
+  assert.match(await produce('float', '{"value":0.1}\n{"value":16777217}', float, 1), /Line 2 .* into 16777216/)
+  assert.match(await produce('float', '{"value":0e5}\n{"value":1e-50}', float, 1), /Line 2 .* within the range/)
 })
 
 test('a copy to another registry or schema keeps each type and value, or stops', async (t) => {
@@ -196,4 +200,24 @@ test('a value that breaks its JSON Schema is sent with a warning', async (t) => 
     cases.map(([, problem], at) => [at + 1, problem]).slice(1),
   )
   assert.equal((await consume('closed', registry)).match(/valueSchemaId/g)?.length, cases.length)
+})
+
+test('lines of text keep the names of headers and fields, and the type of their reader', async (t) => {
+  const { broker, registry, consume, send, register } = await start(t)
+  const input = Buffer.from('\xef\xbb\xbfa:1\tx\n\xe9:1\ty\n', 'latin1')
+  const { err } = await run(`produce --topic h --property parse.headers=true ${broker}`, { input, status: 1 })
+  assert.match(err, /Line 1.* byte order mark.*\n.*Line 2 is invalid: a header's name is not UTF-8/)
+
+  const { id } = await register('users', 'syntax = "proto3"; message User { string user_id = 1; }', 'PROTOBUF')
+  await send('users', { value: framed(id, '00 0a0137') })
+  const first = `--from-beginning --max-messages 1 ${broker}`
+  const names = '--property preserve.json.field.name=true'
+  assert.equal((await run(`consume --topic users ${first} ${registry} ${names}`)).out, '{"user_id":"7"}\n')
+  assert.match(await consume('users', registry, names), /"value":{"userId":"7"}/)
+
+  const reader = '--line-reader io.confluent.kafka.formatter.json.JsonSchemaMessageReader'
+  await run(`produce --topic s ${reader} --property value.schema={"type":"string"} ${broker} ${registry}`, {
+    input: '"a"',
+  })
+  assert.deepEqual((await run(`consume --topic s ${first}`)).bytes, framed(2, '226122 0a'))
 })

@@ -17,7 +17,7 @@ const PREFIX_BYTES = 5
 /** The byte 1 and a GUID. */
 const GUID_PREFIX_BYTES = 17
 
-/** @type {WeakMap<Schema, { hash: string, name?: string }>} */
+/** @type {WeakMap<Schema, { hash: string, name?: string, messages: Set<string> }>} */
 const facts = new WeakMap()
 
 /** @param {Schema} schema */
@@ -30,6 +30,7 @@ function factsOf(schema) {
       .slice(0, 16),
     // Avro matches types without their namespaces.
     name: type === 'AVRO' ? JSON.parse(text).name?.toString().replace(/.*\./, '') : undefined,
+    messages: new Set(schema.messages()),
   }
   facts.set(schema, known)
   return known
@@ -85,7 +86,7 @@ export function copyOf(schema, json, origin, { header, message }) {
   // The user may have edited the JSON.
   const isIntact =
     original && isFrom(schema, origin) && tried(() => escapedJson(schema.decode(original, { header }))) === json
-  const name = message ?? (type && schema.messages().includes(type) ? type : undefined)
+  const name = message ?? (type && factsOf(schema).messages.has(type) ? type : undefined)
   const bytes = isIntact ? withId(schema, original, header) : schema.encode(json, { message: name })
   const written = type && typeOf(schema, bytes, bytes === original ? header : undefined)
   if (written && written !== type)

@@ -16,7 +16,7 @@ import { wrong } from './usage.js'
 export const undecoded = (bytes) => ({ bytes })
 
 /**
- * @param {'key' | 'value'} part @param {import('./registry.js').Login & { formatter?: string }} values
+ * @param {'key' | 'value'} part @param {import('./registry.js').Login & { formatter?: string, json?: boolean }} values
  * @param {import('./properties.js').Properties} properties @returns {Promise<Decode>}
  */
 export async function decoderOf(part, values, properties) {
@@ -28,7 +28,8 @@ export async function decoderOf(part, values, properties) {
       `${properties.label(`${part}.deserializer`)}: must be Kafka's for text or a number, or Confluent's for a schema`,
     )
   if (name || properties.text('schema.registry.url') || /Avro|Protobuf|JsonSchema/.test(values.formatter ?? ''))
-    return schemaDecoder(new Registry(values, properties))
+    // With --json, `produce` must get the same JSON when it decodes the original.
+    return schemaDecoder(new Registry(values, properties), !values.json && properties.isOn('preserve.json.field.name'))
   let mayHint = process.stdout.isTTY
   return (bytes) => {
     if (mayHint && bytes?.[0] === 0) {
@@ -54,8 +55,8 @@ function numberDecoder(name) {
   }
 }
 
-/** @param {Registry} registry @returns {Promise<Decode>} */
-async function schemaDecoder(registry) {
+/** @param {Registry} registry @param {boolean} keepsNames @returns {Promise<Decode>} */
+async function schemaDecoder(registry, keepsNames) {
   const codec = await registry.openCodec()
   return async (bytes, header) => {
     const ref = bytes && codec.refOf(bytes, header)
@@ -63,7 +64,7 @@ async function schemaDecoder(registry) {
     const [schemaId] = Object.values(ref)
     try {
       const schema = await codec.load(ref)
-      const json = schema.decode(bytes, { header })
+      const json = schema.decode(bytes, { header, keepsNames })
       return { bytes, schemaId, json, origin: () => originOf(schema, bytes, header, json) }
     } catch (error) {
       if (registry.failure) throw registry.failure

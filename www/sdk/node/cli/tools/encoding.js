@@ -53,7 +53,9 @@ export function encoderOf(part, topic, values, properties) {
   const own = schema !== undefined &&
     (registers || !usesLatest) && {
       schema,
-      schemaType: properties.choice('schema.type', ['AVRO', 'PROTOBUF', 'JSON']) ?? typeOf(schema),
+      schemaType:
+        properties.choice('schema.type', ['AVRO', 'PROTOBUF', 'JSON']) ??
+        typeOf(schema, serializer ?? values['line-reader']),
       references: checked(`${part}.refs`, () => JSON.parse(properties.text(`${part}.refs`) ?? '[]')),
     }
   const registry = new Registry(values, properties)
@@ -95,9 +97,10 @@ export function encoderOf(part, topic, values, properties) {
 }
 
 /** Confluent has a script for each type, so tutorials pass none. @param {string} schema */
-function typeOf(schema) {
+function typeOf(schema, className = '') {
   // An Avro file may begin with a licence in a comment.
   if (!/^\s*["{[]/.test(schema.replace(/\/\/.*|\/\*[^]*?(\*\/|$)/g, ''))) return 'PROTOBUF'
   if (/"type"\s*:\s*"(record|enum|fixed|map)"/.test(schema)) return 'AVRO'
+  if (className.includes('JsonSchema')) return 'JSON'
   return /"(\$schema|\$ref|properties|(one|any|all)Of)"\s*:|"(object|integer|number)"/.test(schema) ? 'JSON' : 'AVRO'
 }

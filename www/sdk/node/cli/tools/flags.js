@@ -91,7 +91,7 @@ export const PRODUCE = {
     property: also(repeated('NAME=VALUE', 'Sets a property.'), 'reader-property'),
     'reader-config': single('FILE', 'Reads properties from a file.'),
     json: toggle(
-      'Reads the key, value and headers from lines such as `{"key":"a","value":"b"}`, as `consume --json` prints them. With the property `parse.timestamp=true`, it also reads the timestamp.',
+      'Reads the key, value and headers from lines such as `{"key":"a","value":"b"}`, as `consume --json` prints them. The records get new timestamps, unless you set the property `parse.timestamp=true`.',
     ),
     registry,
     'schema-type': single(
@@ -114,7 +114,7 @@ export const CONSUME = {
   details: [
     IN_PIPES,
     'These properties shape a line: `print.timestamp`, `print.partition`, `print.offset`, `print.headers`, `print.key`, `print.value`, `print.schema.ids`, `key.separator`, `line.separator`, `headers.separator`, `schema.id.separator` and `null.literal`.',
-    "With a registry, Avro, Protobuf and JSON Schema records are printed as JSON. A record that can't be decoded is printed as bytes, and the reason goes to stderr.",
+    "With a registry, Avro, Protobuf and JSON Schema records are printed as JSON. `preserve.json.field.name=true` keeps Protobuf's names in snake case. A record that can't be decoded is printed as bytes, and the reason goes to stderr.",
   ].join('\n'),
   flags: {
     topic: single('NAME', 'The topic.'),

@@ -14,7 +14,9 @@ import { wrong } from './usage.js'
 /** @param {import('./consume.js').Values} values @param {import('./properties.js').Properties} properties */
 export async function formatterOf(values, properties) {
   if (values.formatter && !/\b(Default|Avro|Protobuf|JsonSchema)MessageFormatter$/.test(values.formatter))
-    wrong('--formatter: this class is not supported')
+    wrong(
+      `--formatter: must be Kafka's default one, or Confluent's for a schema. For committed offsets, run: tabmq groups --describe --all-groups`,
+    )
   /** @param {'key' | 'value'} part */
   const open = (part) =>
     values.json || properties.isOn(`print.${part}`, part === 'value') ? decoderOf(part, values, properties) : undecoded

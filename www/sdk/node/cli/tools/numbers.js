@@ -52,11 +52,17 @@ function integers(size) {
   }
 }
 
-/** @param {string} text @param {(number: number) => number} round */
+/**
+ * As with schemas (registry/number.rs), rounding must neither give 0 nor change a number that is written as an integer.
+ * @param {string} text @param {(number: number) => number} round
+ */
 function floatOf(text, round) {
   const number = round(Number(text))
-  if (/^(NaN|-?Infinity)$/.test(text) || (/^[-+.\de]+$/i.test(text) && Number.isFinite(number))) return number
-  throw new Error('it needs a number within the range of its type')
+  if (/^(NaN|-?Infinity)$/.test(text)) return number
+  if (!/^[-+.\de]+$/i.test(text) || !Number.isFinite(number) || (number === 0 && /^[^e]*[1-9]/i.test(text)))
+    throw new Error('it needs a number within the range of its type')
+  if (/[.e]/i.test(text) || BigInt(text) === BigInt(number)) return number
+  throw new Error(`its type would turn ${text} into ${BigInt(number)}. To allow that, write ${text}.0`)
 }
 
 /** @param {number} float */

@@ -1,4 +1,5 @@
 // Makes a message of a line of input.
+import { isUtf8 } from 'node:buffer'
 import { timeOf } from '../../../base/index.js'
 import { copyOfNumber } from './copying.js'
 import { isNumberType } from './numbers.js'
@@ -14,6 +15,8 @@ import { wrong } from './usage.js'
  */
 
 const utf8 = new TextDecoder('utf-8', { fatal: true })
+/** Of UTF-8 or UTF-16, read as Latin-1. */
+const BYTE_ORDER_MARK = /^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/
 
 /** @param {Uint8Array | null} bytes @param {Note} note @param {Encoder} [encoder] */
 export const encoded = (bytes, note, encoder) => (bytes && encoder ? encoder.encode(utf8.decode(bytes), note) : bytes)
@@ -53,12 +56,15 @@ export function textParser(properties) {
     while (rest?.length) {
       const [first, others] = splitHeader(rest)
       const [name, value] = splitName(first ?? others)
+      if (!isUtf8(name ?? value)) throw new Error("a header's name is not UTF-8, which Kafka requires")
       headers.push([String(name ?? value), name && orNull(value)])
       rest = first && others
     }
     return headers
   }
   return (line, note, encoders) => {
+    if (!encoders.value && line[0] >= 0xef && BYTE_ORDER_MARK.test(line.toString('latin1', 0, 3)))
+      note('it begins with a byte order mark, which is sent too. Save the input as UTF-8 without one')
     const [listed, rest] = splitHeaders(line)
     const [key, value] = splitKey(rest)
     /** @type {Message} */ const message = {
