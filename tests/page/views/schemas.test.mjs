@@ -158,6 +158,11 @@ test('the page registers imports, names a Protobuf message, and warns of records
   await says(page, 'tabmq-by-hand [data-plain]', /prices-value/)
   await page.fill('[data-form=file] [name=topic]', 'other')
   await page.waitForSelector('tabmq-from-file [data-plain]', { state: 'detached' })
+
+  await visit(page, '#/play/prices')
+  await says(page, '.play-form [data-plain]', /prices-value/)
+  await page.click('[data-do=add-producer]')
+  await says(page, 'dialog [data-plain]', /prices-value/)
 })
 
 test('dropped .proto and .avsc files decode and encode the messages of a queue', async (t) => {

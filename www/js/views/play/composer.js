@@ -1,9 +1,11 @@
 // The form from which the user sends messages. Its field is free again at once, so that several may wait together.
 import { html } from 'lit'
+import { until } from 'lit/directives/until.js'
 import { app } from '../../app.js'
 import { explain, rich, t } from '../../i18n/index.js'
 import { Waiting } from '../../kit/waiting.js'
 import { delayInWords, hindranceOfChanges } from '../../state/hindrances.js'
+import { hasRegistry } from '../../state/schemas.js'
 import * as messages from './messages.js'
 import { OWN } from './scene.js'
 import { quoted } from './sentence.js'
@@ -25,7 +27,7 @@ export class Composer {
   /** Keeps the order of messages that wait for their topic. */ #prepared = Promise.resolve('')
 
   /**
-   * @param {HTMLElement & { requestUpdate: () => void, prepare: (signal: AbortSignal) => Promise<string>,
+   * @param {HTMLElement & { topic: string, requestUpdate: () => void, prepare: (signal: AbortSignal) => Promise<string>,
    *   sent: (message: import('./messages.js').Message | null) => void }} host `prepare` resolves with the topic
    */
   constructor(host) {
@@ -92,6 +94,12 @@ export class Composer {
     this.#host.requestUpdate()
   }
 
+  /** Its code is loaded only if the cluster has schemas. */
+  async #schemaWarning() {
+    const { plainWarning } = await import('../schemas/plain-warning.js')
+    return plainWarning(this.#host.topic, { value: true })
+  }
+
   view() {
     const waiting = this.#waiting.view()
     const texts = (/** @type {Iterable<Draft>} */ drafts) => [...drafts].map(({ value }) => html`${quoted(value)} `)
@@ -108,6 +116,7 @@ export class Composer {
       <input name="key" dir="auto" aria-label=${t('play.key')} placeholder=${t('play.key')} />
       <button class="primary">${t('play.send')}</button>
       ${waiting && html`<div class="whole">${texts(this.#unsent)} ${waiting}</div>`}
+      ${hasRegistry() ? until(this.#schemaWarning()) : ''}
       <p class="note bad whole" role="alert" data-note="send">${this.#error()}</p>
       ${
         this.#failed.length

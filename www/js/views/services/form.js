@@ -9,6 +9,7 @@ import { stylesReady, useStyles } from '../../kit/styles.js'
 import { actionOf } from '../../work/specs.js'
 import { checkService, defaultText, defaultsOf } from '../../services/check.js'
 import { SetupError } from '../../services/checks.js'
+import { plainWarning } from '../schemas/plain-warning.js'
 import { fieldView, fieldsOf, readField } from './form-fields.js'
 import { PlaceRows } from './form-places.js'
 import { deadLettersOf } from '../../services/model.js'
@@ -96,6 +97,8 @@ export async function openServiceForm({ broker, service: draft = {}, submit, fie
       failureRate: 1,
       retry: defaults.retry,
     })
+    const forwards = (values.text || defaultText(!inputs.hasAny(values))) === '{body}'
+    const topics = system && broker === 'kafka' && !forwards ? outputs.read(values) : []
     return html`${row('name')}
       <div class="service-part">
         ${isOffered('inputs') ? inputs.view(form) : ''} ${row('work')} ${row('retry')}
@@ -103,6 +106,7 @@ export async function openServiceForm({ broker, service: draft = {}, submit, fie
       </div>
       <div class="service-part">
         ${isOffered('outputs') ? outputs.view(form) : ''} ${row('message')}
+        ${topics.map(({ name }) => plainWarning(name, { value: true }))}
         ${shown.some(({ name }) => name === 'text') ? html`<p class="hint">${t(inputs.hasAny(values) ? 'service.resultHint' : 'service.textHint', { n: '{n}', body: '{body}', words: '{tea|cake}' })}</p>` : ''}
       </div>
       <details class="service-part" data-more="options" ?hidden=${!has('reading') && !has('sending')}>
