@@ -2,16 +2,17 @@
 //!
 //! Up to five batches are in flight, as many as a broker recognizes as duplicates. After a failure all are sent again, the
 //! oldest alone at first. If a broker no longer accepts the sequence numbers, all are written again in a new epoch. They may
-//! then be in the log twice, which leaves the latest value of each key as it is.
+//! then be in the log twice, which leaves the latest value of each key as it is. If a broker refuses their timestamps,
+//! the clock may have been set back, so they get the current date.
 
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use tabmq_base::time::{Dated, Duration, Instant, earliest};
+use tabmq_base::time::{Dated, Duration, Instant, Skewed, earliest};
 use tabmq_client::NetError;
 use tabmq_client::net::{Backoff, Net, Pace, Tag};
 use tabmq_protocol::ErrorCode;
-use tabmq_protocol::batch::{sequence_after, set_producer};
+use tabmq_protocol::batch::{BatchHeader, move_timestamps, sequence_after, set_producer};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_queues::Queues;
 use tabmq_queues::mutation::{Mutation, mutated};
@@ -34,6 +35,8 @@ const TOMBSTONE_LINGER: Duration = Duration::from_millis(10);
 const FULL_BYTES: usize = 64 * 1024;
 /// While a batch waits for its response, the metadata is refreshed this often: the leader may be gone without a word.
 const LEADER_CHECK: Duration = Duration::from_millis(500);
+/// If a batch is refused with so many new dates, the clocks of the server and the broker disagree.
+const REDATINGS_MAX: u8 = 5;
 
 /// A batch that is committed.
 #[derive(Debug, Clone)]
@@ -76,6 +79,8 @@ pub struct Writer {
     waiting_since: Instant,
     /// The last error that a broker has given for the oldest batch, and since when it gives that one.
     refusal: Option<(ErrorCode, Instant)>,
+    /// How often the oldest batch has got a new date.
+    redatings: u8,
 }
 
 fn no_records() -> (BatchBuilder, Vec<usize>) {
@@ -99,6 +104,7 @@ impl Writer {
             needs_epoch: false,
             waiting_since: now,
             refusal: None,
+            redatings: 0,
         }
     }
 
@@ -206,19 +212,23 @@ impl Writer {
                 net.refresh(now);
                 // A later batch may have failed only because of an earlier one.
                 if at == 0 {
-                    return self.oldest_failed(now, &failure);
+                    return self.oldest_failed(now, net.skew().date(now), &failure);
                 }
             }
         }
         Ok(())
     }
 
-    fn oldest_failed(&mut self, now: Instant, failure: &Failure) -> Result<(), End> {
+    fn oldest_failed(&mut self, now: Instant, date: Instant, failure: &Failure) -> Result<(), End> {
         use ErrorCode::*;
         match *failure {
             Failure::Code(InvalidProducerEpoch | ProducerFenced) => return Err(End::Fenced),
             Failure::Code(OutOfOrderSequenceNumber | DuplicateSequenceNumber | UnknownProducerId) => {
                 self.needs_epoch = true;
+                return Ok(());
+            }
+            Failure::Code(InvalidTimestamp) if self.redatings < REDATINGS_MAX => {
+                self.redate(date);
                 return Ok(());
             }
             Failure::Code(error) if self.refusal.is_none_or(|(last, _)| last != error) => {
@@ -229,11 +239,23 @@ impl Writer {
         End::unless_retriable(failure, "write to")
     }
 
+    /// The sequence numbers stay, so a broker still recognizes a batch that it has stored.
+    fn redate(&mut self, date: Instant) {
+        self.redatings += 1;
+        for batch in &mut self.batches {
+            let Ok(header) = BatchHeader::parse(&batch.bytes) else { continue };
+            let mut bytes = batch.bytes.to_vec();
+            move_timestamps(&mut bytes, &header, date.as_timestamp());
+            batch.bytes = bytes.into();
+        }
+    }
+
     /// The oldest batch, if it is committed.
     pub fn pop_written(&mut self, now: Instant) -> Option<Written> {
         let batch = self.batches.pop_front_if(|batch| batch.is_committed)?;
         self.pipelines_until = now + PIPELINE_IDLE_MAX;
         (self.backoff, self.refusal, self.waiting_since) = (Backoff::default(), None, now);
+        self.redatings = 0;
         Some(batch.written)
     }
 

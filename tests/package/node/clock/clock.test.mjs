@@ -6,9 +6,11 @@ import { promisify } from 'node:util'
 
 const here = (name) => fileURLToPath(new URL(name, import.meta.url))
 const env = { ...process.env, NODE_OPTIONS: `--require ${JSON.stringify(here('wall-clock.cjs'))}` }
-async function runApp(hours) {
-  await promisify(execFile)(process.execPath, [here('app.mjs'), hours], { env, timeout: 180_000 })
+async function run(app, ...given) {
+  await promisify(execFile)(process.execPath, [here(app), ...given], { env, timeout: 180_000 })
 }
 
-test('after 8 days of sleep, records, retention and delays follow the date, and nobody is fenced', () => runApp('192'))
-test('a clock that is set back by 8 hours stalls and expires nothing', () => runApp('-8'))
+test('after 8 days of sleep, records, retention and delays follow the date, and nobody is fenced', () =>
+  run('app.mjs', '192'))
+test('a clock that is set back by 8 hours stalls and expires nothing', () => run('app.mjs', '-8'))
+test('queues survive a restart after the clock is set back, and TTLs follow the date', () => run('queues.mjs'))
