@@ -15,6 +15,9 @@ pub(super) struct Damage {
     pub withheld: Vec<AbortedTxn>,
     /// The offsets of the last damaged batch that the scan has found, if that is no transaction marker.
     pub lost_records: Option<Range<Offset>>,
+    /// The end of a log whose last chunk was empty when it was opened. That chunk may have had more offsets, and may become
+    /// readable again. So the next append begins a segment, whose base shows it: see `without_superseded`.
+    pub guessed_end: Option<Offset>,
     pub had_short_files: bool,
     /// Where the last cleaning that failed has stopped.
     pub uncleanable: Option<Offset>,
@@ -40,6 +43,7 @@ impl Damage {
         self.without_rows.take_if(|offsets| offsets.start >= end);
         self.withheld.retain(|txn| txn.marker < end);
         self.uncleanable.take_if(|at| *at >= end);
+        self.guessed_end.take_if(|at| *at > end);
     }
 
     /// Forgets the damage below `start`.

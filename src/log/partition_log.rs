@@ -419,7 +419,9 @@ impl PartitionLog {
                 return IoOutcome::Failed { error: error.clone(), log_end_offset: self.log_end };
             }
             (Some(Outstanding::Scan), IoResult::Read(chunks)) => self.continue_scan(chunks),
-            (Some(Outstanding::Clean), IoResult::Read(chunks)) => self.continue_cleaning(chunks),
+            (Some(Outstanding::Clean), IoResult::Read(chunks)) => {
+                self.continue_cleaning(&self.without_superseded(chunks))
+            }
             (Some(Outstanding::Rewrite), IoResult::Done) => self.slice_rewritten(),
             (Some(Outstanding::Append { end }), IoResult::Done) => {
                 self.durable_end = self.durable_end.max(end);
@@ -505,6 +507,9 @@ impl PartitionLog {
     fn should_roll(&self, size: usize, max_timestamp: Option<i64>, last: Offset, now: Instant) -> bool {
         let active = self.active();
         let SegmentFacts { size_bytes, first_timestamp, .. } = active.facts;
+        if self.damage.guessed_end == Some(self.log_end) && active.base < self.log_end {
+            return true;
+        }
         if size_bytes == 0 {
             return false;
         }

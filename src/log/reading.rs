@@ -38,7 +38,7 @@ impl PartitionLog {
         if let Some(bytes) = self.tail.read(from, up_to, bytes_max, min_one) {
             return Ok(bytes);
         }
-        let up_to = up_to.min(self.stored_end());
+        let (up_to, chunks) = (up_to.min(self.stored_end()), &self.without_superseded(chunks));
         let mut picked = Picked { at: from, size: 0, pieces: Vec::new() };
         let limited = self.pick(&mut picked, chunks, up_to, bytes_max, min_one);
         if limited || picked.size > 0 || from >= up_to || self.deleted {
@@ -46,6 +46,22 @@ impl PartitionLog {
         } else {
             self.supply_despite_damage(chunks, from..up_to, bytes_max, min_one)
         }
+    }
+
+    /// Empties a chunk that has become readable again after newer records have got its offsets, which it would hide. Such a
+    /// chunk left a hole of one offset at the end of its segment.
+    #[doc(hidden)]
+    pub fn without_superseded(&self, chunks: &[Chunk]) -> Vec<Chunk> {
+        let mut chunks = chunks.to_vec();
+        for chunk in &mut chunks {
+            let end = chunk.base.plus(1);
+            if self.segments.binary_search_by_key(&end, |segment| segment.base).is_ok()
+                && stored_batches(chunk, false).flatten().any(|(header, _)| header.next_offset() > end)
+            {
+                chunk.bytes = Bytes::new();
+            }
+        }
+        chunks
     }
 
     /// The slow way, which checks every batch of a chunk: the damage may be before the wanted ones.

@@ -297,6 +297,7 @@ impl PartitionLog {
             if let Some(kept) = cut.take_if(|cut| !cut.is_torn || log.log_end < stored_end) {
                 log.expect_end(kept.end.max(stored_end));
             }
+            log.damage.guessed_end.take_if(|end| *end != log.log_end);
             for missing in opening.missing {
                 log.damage.add_hole(missing.start..missing.end.min(log.log_end));
             }
@@ -451,6 +452,7 @@ impl PartitionLog {
             };
             self.damage.lost_records = lost_records(&chunk.bytes[damaged.clone()]);
             let end = likely_end(&chunk.bytes[damaged], self.log_end.max(chunk.base)).max(chunk.base.plus(1));
+            self.damage.guessed_end = chunk.bytes.is_empty().then_some(end);
             let reason = CutReason::CorruptBatch(BatchError::CutShort);
             cut.get_or_insert(Cut { reason, bytes: 0, end, is_torn: false }).end = end;
         }

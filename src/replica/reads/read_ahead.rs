@@ -98,6 +98,7 @@ impl ReadAhead {
         bytes_max: usize,
     ) {
         let Some(partition) = replicas.partitions.get(&log) else { return };
+        chunks = partition.log.without_superseded(&chunks);
         chunks.retain(|chunk| end_of(chunk) > next);
         if let Some(stream) = self.lender(log, from) {
             (stream.next, stream.chunks, stream.lent) = (next, chunks, false);

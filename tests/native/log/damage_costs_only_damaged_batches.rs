@@ -6,7 +6,7 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use tabmq::log::io::{Chunk, IoOp, SegmentRow};
-use tabmq::log::{CompactionRules, LogConfig, LogOpening, PartitionLog, RecoveryReport};
+use tabmq::log::{CompactionRules, Damaged, LogConfig, LogOpening, PartitionLog, RecoveryReport};
 use tabmq::protocol::batch::{batches, set_base_offset, set_leader_epoch};
 use tabmq::protocol::marker::TxnMarker;
 use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
@@ -142,6 +142,34 @@ fn after_a_crash_only_a_last_chunk_without_its_end_is_cut_off() {
         } else {
             assert!(log.log_end_offset() >= END, "no offset is used again: {bytes:?}");
         }
+    }
+}
+
+#[test]
+fn a_last_chunk_that_comes_back_hides_no_newer_record() {
+    // Its segment has other chunks, or none.
+    for batches in [4, 7] {
+        let whole = filled(&Vec::from_iter(0..batches));
+        let Chunk { base, bytes } = whole.last_chunk(ID).unwrap();
+        let (mut storage, reused) = (with_chunk(&whole, base, Some(Bytes::new())), base.plus(1));
+        let (mut log, _) = open(&mut storage, reused);
+        for _ in 0..8 {
+            log.append_as_leader(&batch(0), LeaderEpoch(9), Instant(0)).unwrap();
+            fetch(&mut log, &mut storage, &[]);
+        }
+        let (mut storage, end) = (with_chunk(&storage, base, Some(bytes)), log.log_end_offset());
+        let (mut log, before) = (open(&mut storage, end).0, storage.chunks(ID));
+        let from = |at| log.supply(&storage.read(ID, at, 1 << 20), at, end, 1 << 20, true);
+        assert_eq!(from(base), Err(Damaged { at: base, next: Some(reused) }));
+        assert_eq!(decode_records(&from(reused).unwrap().slice(..batch(0).len())).unwrap()[0].offset, reused);
+
+        let (min_lag, delete_retention) = (Duration::ZERO, Duration::ZERO);
+        let compaction = Some(CompactionRules { min_lag, max_lag: None, delete_retention });
+        log.set_config(LogConfig { compaction, ..LogConfig::default() });
+        log.begin_cleaning(Instant(1000), end, 1 << 20);
+        assert!(log.is_cleaning());
+        fetch(&mut log, &mut storage, &[]);
+        assert_eq!(storage.chunks(ID), before, "compaction stops at it");
     }
 }
 
