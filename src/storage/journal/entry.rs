@@ -1,4 +1,4 @@
-//! An entry of the journal: the changes of one commit.
+//! An entry of the journal: the changes of one commit, or some of them.
 //!
 //! ```text
 //! 4   size of the list
@@ -25,6 +25,27 @@ use tabmq_log::io::{Chunk, SegmentRow};
 use tabmq_protocol::checksum::crc32c;
 
 const HEAD_BYTES: usize = 8;
+/// The most bytes that a change adds to the list, and those of each of its chunks and rows.
+const CHANGE_BYTES: usize = 61;
+const ITEM_BYTES: usize = 12;
+
+/// Splits changes into entries of at most `bytes_max` bytes. A larger change has an entry to itself.
+pub fn split(changes: Vec<Change>, bytes_max: usize) -> Vec<Vec<Change>> {
+    let (mut entries, mut room) = (Vec::<Vec<Change>>::new(), 0);
+    for change in changes {
+        let items = change.chunks.iter().map(|it| &it.bytes).chain(change.rows.iter().map(|it| &it.bytes));
+        let size = CHANGE_BYTES + items.map(|bytes| ITEM_BYTES + bytes.len()).sum::<usize>();
+        match entries.last_mut() {
+            Some(entry) if size <= room => entry.push(change),
+            _ => {
+                entries.push(vec![change]);
+                room = bytes_max - HEAD_BYTES;
+            }
+        }
+        room = room.saturating_sub(size);
+    }
+    entries
+}
 
 pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
     let (mut entry, mut contents, mut size) = (vec![0; HEAD_BYTES], Vec::new(), 0);

@@ -249,9 +249,9 @@ impl Journal {
     }
 
     /// Commits changes of chunks as changes of rows, together with an entry.
-    async fn commit(
+    async fn commit<D: Database>(
         &self,
-        db: &impl Database,
+        db: &D,
         mut commit: Commit,
         entry: Vec<Change>,
     ) -> Result<(), IoError> {
@@ -274,17 +274,19 @@ impl Journal {
                 rows.apply(change.clone());
             }
         }
-        let stored = Chunk { base: self.state.borrow().next, bytes: entry::encode(&entry) };
-        if !entry.is_empty() {
-            commit
-                .changes
-                .push(Change { chunks: vec![stored.clone()], ..Change::deletion(ENTRIES, NONE, NONE) });
+        let (entries, next) = (entry::split(entry, D::ENTRY_BYTES_MAX), self.state.borrow().next);
+        let numbered = entries.iter().zip(next.0..);
+        let stored: Vec<Chunk> = numbered
+            .map(|(entry, number)| Chunk { base: Offset(number), bytes: entry::encode(entry) })
+            .collect();
+        if !stored.is_empty() {
+            commit.changes.push(Change { chunks: stored.clone(), ..Change::deletion(ENTRIES, NONE, NONE) });
         }
         let committed = db.commit(&commit).await;
         let state = &mut *self.state.borrow_mut();
         state.is_replayed &= committed.is_ok();
-        if committed.is_ok() && !entry.is_empty() {
-            state.take_in(&stored, entry);
+        if committed.is_ok() {
+            stored.iter().zip(entries).for_each(|(stored, entry)| state.take_in(stored, entry));
         }
         committed
     }

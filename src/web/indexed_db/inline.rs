@@ -42,7 +42,8 @@ impl Inline {
     pub fn entry_of<'a>(&self, commit: &'a Commit) -> Option<&'a Chunk> {
         let ([change], []) = (&commit.changes[..], &commit.meta[..]) else { return None };
         let room = ENTRY_BYTES_MAX.min(BYTES_MAX - size_of(&self.0.borrow()));
-        change.chunks.first().filter(|entry| change.log == ENTRIES && entry.bytes.len() <= room)
+        let [entry] = &change.chunks[..] else { return None };
+        (change.log == ENTRIES && entry.bytes.len() <= room).then_some(entry)
     }
 
     /// Call this when an entry is committed inline.

@@ -26,9 +26,11 @@ use super::connection::io_error;
 use super::garbage;
 use super::migrations::{CHUNKS, JOURNAL};
 
+/// No piece of a chunk up to this size needs a file.
+pub const FILELESS_BYTES_MAX: usize = (192 << 10) - 1;
 /// How chunks are split: the sizes to which it applies, the size of each piece but the last, and the most pieces.
 const SPLITS: [(Range<usize>, usize, usize); 2] =
-    [(64 << 10..192 << 10, 60 << 10, PIECES_MAX), (768 << 10..1280 << 10, 512 << 10, 2)];
+    [(63 << 10..FILELESS_BYTES_MAX + 1, 60 << 10, PIECES_MAX), (768 << 10..1280 << 10, 512 << 10, 2)];
 const PIECES_MAX: usize = 4;
 /// The largest offset: a JavaScript number is exact up to here.
 pub const OFFSET_MAX: Offset = Offset((1 << 53) - 1);

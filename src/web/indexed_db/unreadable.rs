@@ -6,7 +6,8 @@
 //! memory (`IDBRequestLoader`). Firefox's `NotReadableError` includes a denied access (`ClampResultCode`).
 //!
 //! After any other error a value is *suspect*, and its reads fail. It is lost once they have failed for `PATIENCE_MS`,
-//! provided that the browser can store and read another large value.
+//! provided that the browser can store and read another large value. An entry of the write-ahead log stays suspect, because a
+//! damaged one is deleted. Few entries have a file: see `ENTRY_BYTES_MAX`.
 
 use std::cell::{Cell, RefCell};
 
@@ -24,7 +25,7 @@ use tabmq_storage::database::Read;
 
 use super::connection::{Connection, Mode, delete_database, store_in, thrown, why};
 use super::listing::Record;
-use super::migrations::META;
+use super::migrations::{JOURNAL, META};
 use super::rows::{Assembly, log_key, page, span, store_of, value_of};
 use crate::clock;
 
@@ -98,7 +99,8 @@ impl Unreadable {
                 if value.is_none() {
                     damaged.push(base);
                 }
-                let value = value.unwrap_or_default();
+                // Without the piece before it, a piece would be taken for the beginning of a batch.
+                let value = value.filter(|_| damaged.last() != Some(&base)).unwrap_or_default();
                 chunks.add(&key, &value);
                 if base >= read.from {
                     bytes += value.dyn_ref::<Uint8Array>().map_or(0, |bytes| bytes.length() as usize);
@@ -155,6 +157,7 @@ impl Unreadable {
             }
             let Some(error) = doubt else { return Ok(rows) };
             match (failing_ms >= PATIENCE_MS, self.opening.get()) {
+                (true, _) if store == JOURNAL => return Err(error),
                 (true, _) if has_probed => return Ok(rows),
                 // Then the values get a last try, because a general failure may just have ended.
                 (true, _) if self.reads_other_values(connection).await => has_probed = true,

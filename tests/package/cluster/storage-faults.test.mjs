@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { openChromium, openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { openPage, says } from '../../support/page.mjs'
 
 const LONG = { timeout: 240_000 }
@@ -70,9 +70,9 @@ test(
       damaged(fileOf('record 11'), fs.rmSync),
     ]
     fs.rmSync(fileOf('job 1'))
-    const found = await (
-      await restart()
-    ).evaluate(async (url) => {
+    const [first, warnings] = [await restart(), []]
+    first.on('console', (line) => warnings.push(line.text()))
+    const found = await first.evaluate(async (url) => {
       const [tools, ran] = [globalThis.tools, []]
       await tools.open()
       const offsets = await tools.offsetsUpToNew()
@@ -89,6 +89,7 @@ test(
     assert.deepEqual([found.ran, found.restored], [[0, 2], 11])
     const lost = found.losses.filter(({ topic }) => topic === 't').map(({ from, to }) => `${from}-${to}`)
     assert.deepEqual(lost.sort(), ['11-12', '2-3', '5-6'])
+    assert.match(warnings.join('\n'), /__queues.* are damaged or missing. Messages stored there are lost/)
 
     await close()
     for (const putBack of undo) putBack()
@@ -97,6 +98,32 @@ test(
     assert.deepEqual(offsets, upTo(14), 'the rows were kept')
   },
 )
+
+test('a last file that comes back hides no newer records', LONG, async (t) => {
+  const { profile, restart, close } = await stored(t, 1)
+  await (
+    await restart()
+  ).evaluate(async () => {
+    const tools = globalThis.tools
+    await tools.open()
+    const messages = ['a', 'b', 'c'].map((name) => ({ value: tools.large(name + ' of three') }))
+    await tools.cluster.kafka().producer().send({ topic: 't', messages })
+    await tools.cluster.close()
+    // As after a crash, the high watermark is unknown.
+    await tools.enlarge('meta', () => ['replication-offset-checkpoint'])
+  })
+  await close()
+  const putBack = damaged(filesOf(profile, 'a of three')[0], fs.rmSync)
+  const offsetsAfterRestart = async () => {
+    const page = await restart()
+    const offsets = await page.evaluate(() => globalThis.tools.open().then(globalThis.tools.offsetsUpToNew))
+    await close()
+    return offsets.slice(11)
+  }
+  assert.deepEqual(await offsetsAfterRestart(), [11, 13])
+  putBack()
+  assert.deepEqual(await offsetsAfterRestart(), [11, 13, 14])
+})
 
 test('replicas repair the records of lost files', LONG, async (t) => {
   const { profile, restart } = await stored(t, 3)
@@ -112,7 +139,7 @@ test('replicas repair the records of lost files', LONG, async (t) => {
 })
 
 test(
-  'a cluster opens without the files of a write-ahead log entry, a segment row and its small values',
+  'a cluster opens without the files of a write-ahead log entry, a segment row and its small values, and deletes no entry on a guess',
   LONG,
   async (t) => {
     const { profile, restart, close } = await stored(t, 1)
@@ -126,12 +153,23 @@ test(
       await producer.send({ topic: 'wide', messages: toEach(() => tools.large('entry', 7000)) })
       await producer.send({ topic: 'wide', messages: toEach(() => 'next') })
       await tools.cluster.close()
+      // Earlier releases stored the first send in one entry.
+      await tools.enlarge('journal', (keys) => keys.slice(0, 1))
       await tools.enlarge('meta', () => ['quorum-state', 'replication-offset-checkpoint'])
       // All but those of the metadata.
       await tools.enlarge('segments', (keys) => keys.filter(([log]) => !/^(0{8}|A{8})/.test(log)))
     })
     await close()
-    const files = [filesOf(profile, 'entry'), filesOf(profile, 'meta'), filesOf(profile, 'segments')]
+    assert.deepEqual(filesOf(profile, 'entry'), [], 'a large commit needs no file')
+    const putBack = damaged(filesOf(profile, 'journal')[0], (file) => fs.truncateSync(file, 1000))
+    await assert.rejects(
+      (await restart()).evaluate(() => globalThis.tools.open()),
+      /storage can't be read.*salvage/,
+    )
+    await close()
+    putBack()
+
+    const files = [filesOf(profile, 'journal'), filesOf(profile, 'meta'), filesOf(profile, 'segments')]
     assert.deepEqual(
       files.map(({ length }) => length > 0),
       [true, true, true],
@@ -214,6 +252,44 @@ test("the reserve keeps its files' handles, and writes go on while its files do 
     return [...heard, tools.events.some(({ type }) => type === 'storageFull')]
   })
   assert.deepEqual(found, [['set', 'kept'], ['set', 'hangs'], false])
+})
+
+test('an app that empties its private file system meanwhile is not told of a full quota', LONG, async (t) => {
+  const page = await tab(await openChromium(t), await startSite(t))
+  const types = await page.evaluate(async () => {
+    const [tools, root] = [globalThis.tools, Object(await navigator.storage.getDirectory())]
+    await tools.open({ topics: ['t'] })
+    const [producer, messages] = [tools.cluster.kafka().producer(), [{ value: tools.large('record', 1_000_000) }]]
+    for (const empty of [() => root.removeEntry('tabmq-reserve', { recursive: true }), () => root.remove()]) {
+      const timer = setInterval(() => empty().catch(() => {}), 5)
+      for (let at = 0; at < 40; at++) await producer.send({ topic: 't', messages })
+      clearInterval(timer)
+    }
+    return tools.events.map(({ type }) => type).filter((type) => type.startsWith('storage'))
+  })
+  assert.deepEqual(types, [])
+})
+
+test('a new cluster that starts too slowly does not advise a salvage', LONG, async (t) => {
+  const page = await tab(await openChromium(t), await startSite(t))
+  const open = async () => {
+    const script = `import '${location.origin}/sdk/worker.js'; indexedDB.open = () => ({})`
+    const workerUrl = URL.createObjectURL(new Blob([script], { type: 'text/javascript' }))
+    return globalThis.tools.open({ workerUrl }).catch((error) => error.message)
+  }
+  assert.match(await page.evaluate(open), /its storage did not answer within 20 s(?!.*salvage)/)
+})
+
+test('a page is told that the settings block its cookies', LONG, async (t) => {
+  const profile = await temporaryProfile(t)
+  fs.mkdirSync(join(profile, 'Default'), { recursive: true })
+  const settings = { profile: { default_content_setting_values: { cookies: 2 } } }
+  fs.writeFileSync(join(profile, 'Default/Preferences'), JSON.stringify(settings))
+  const page = await tab(await openWholeChromium(t, { profile }), await startSite(t))
+  await assert.rejects(
+    page.evaluate(() => globalThis.tools.open()),
+    /settings block this site's cookies and data: allow them/,
+  )
 })
 
 test('a call that does not end is named by the broker, an event, the page and the clients', LONG, async (t) => {
