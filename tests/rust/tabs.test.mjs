@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { build, transform } from 'esbuild'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium, until } from '../support/browser.mjs'
+import { openAfterSleep, sleep } from '../support/sleep.mjs'
 
 const APP = fromRoot('dist-test/rust-app')
 const BUILD = `. scripts/env.sh; profile=\${TABMQ_TEST_PROFILE:-quick}
@@ -44,7 +45,7 @@ async function start(t, headers = {}) {
   const site = await serve({ mounts: { '/': APP, '/sdk/': fromRoot('dist/sdk') }, headers: () => headers })
   defer(t, () => site.close())
   const browser = await openChromium(t, { errorsAllowed: /Content Security Policy|ERR_CONNECTION_REFUSED/ })
-  return Object.assign((page, tab) => browser.open(`${site.url}/${page}.html#${tab}`), { site })
+  return Object.assign((page, tab) => browser.open(`${site.url}/${page}.html#${tab}`), { site, browser })
 }
 
 async function shows(page, expected) {
@@ -76,6 +77,14 @@ for (const [name, headers] of Object.entries(POLICIES))
     await shows(await open('plain', 'd'), 'a b c d')
     await shows(npm, 'a b c d')
   })
+
+test('an app that has run through 8 hours of sleep stores the record of a new tab', async (t) => {
+  const [{ site, browser }, slept] = [await start(t), 8 * 3_600_000]
+  const old = await openAfterSleep(browser.context, `${site.url}/plain.html#a`)
+  await shows(old, 'a')
+  await sleep(old, slept)
+  await shows(await openAfterSleep(browser.context, `${site.url}/plain.html#b`, slept), 'a b')
+})
 
 test('an app that a bundler has joined with its glue is told to use the npm package', async (t) => {
   const page = await (await start(t))('bundled', 'a')

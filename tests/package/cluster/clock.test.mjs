@@ -2,52 +2,31 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { openAfterSleep, sleep } from '../../support/sleep.mjs'
 
 const HOUR = 3_600_000
 
-/** Runs in a page and in its workers. `Date` goes on during sleep, and `performance.now()` stands still. */
-function followSleep(slept) {
-  const { now } = Date
-  Object.defineProperty(performance, 'timeOrigin', { value: performance.timeOrigin + slept })
-  Date.now = () => now() + slept
-  globalThis.sleepFor = (ms) => void (slept += ms)
-}
-
 async function openTab(browser, site, slept) {
-  const page = await browser.context.newPage()
-  await page.goto(`${site.url}/pages/blank.html`)
-  const script = `(${followSleep})(${slept});\n`
-  await page.evaluate(script)
-  await page.evaluate(async (script) => {
-    globalThis.Blob = class extends Blob {
-      constructor(parts, options) {
-        super(options?.type === 'text/javascript' ? [script, ...parts] : parts, options)
-      }
-    }
+  const page = await openAfterSleep(browser.context, `${site.url}/pages/blank.html`, slept)
+  await page.evaluate(async () => {
     const [{ open }, { openJobs }] = await Promise.all([import('/pages/scenario.js'), import('/sdk/jobs.js')])
     const cluster = await open({ brokers: 1, config: {}, topics: ['orders'] })
     globalThis.jobs = await openJobs(cluster, 'reminders')
+    globalThis.jobs.work(({ data }) => void (globalThis.ran = data))
     globalThis.send = () =>
       cluster
         .kafka()
         .producer()
         .send({ topic: 'orders', messages: [{ value: 'x' }] })
-  }, script)
+  })
   return page
 }
 
-test('after 8 hours of sleep, an overdue job runs, and both an old and a new tab send', async (t) => {
+test('after 8 hours of sleep, an overdue job runs, an old and a new tab send, and a new delay outlasts a reload', async (t) => {
   const [site, browser] = [await startSite(t), await openChromium(t)]
   const old = await openTab(browser, site, 0)
-  await old.evaluate(async (hour) => {
-    await globalThis.jobs.add('overdue', { delay: hour })
-    globalThis.jobs.work(({ data }) => void (globalThis.ran = data))
-  }, HOUR)
-  // A computer's threads wake together. Here the broker goes first, so that no record comes from its future.
-  const [broker, queues] = old.workers()
-  assert.equal(await broker.evaluate(() => Object(globalThis).name), 'tabmq broker 1')
-  for (const thread of [broker, queues]) await thread.evaluate((ms) => globalThis.sleepFor(ms), 8 * HOUR)
-  await old.evaluate((ms) => globalThis.sleepFor(ms), 8 * HOUR)
+  await old.evaluate((delay) => globalThis.jobs.add('overdue', { delay }), HOUR)
+  await sleep(old, 8 * HOUR)
   await until('the job runs', () => old.evaluate(() => globalThis.ran))
 
   const fresh = await openTab(browser, site, 8 * HOUR)
@@ -77,4 +56,11 @@ test('after 8 hours of sleep, an overdue job runs, and both an old and a new tab
     ages.map((ms) => Math.abs(ms) < HOUR),
     [true, true, true, true],
   )
+
+  await old.evaluate((delay) => globalThis.jobs.add('in an hour', { delay }), HOUR)
+  for (const page of [fresh, old]) await page.close()
+  const reloaded = await openTab(browser, site, 8 * HOUR)
+  assert.equal(await reloaded.evaluate(async () => (await globalThis.jobs.counts()).delayed), 1)
+  await sleep(reloaded, HOUR)
+  assert.equal(await until('the job runs', () => reloaded.evaluate(() => globalThis.ran)), 'in an hour')
 })
