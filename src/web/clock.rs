@@ -21,6 +21,7 @@ extern "C" {
 
 thread_local! {
     static SKEW: Cell<Skew> = Cell::default();
+    static TRUSTS_DATE: Cell<bool> = Cell::default();
 }
 
 /// The monotonic clock: `performance.timeOrigin + performance.now()`.
@@ -36,7 +37,7 @@ pub fn now_ms() -> f64 {
 /// Reads the wall clock, and returns how far it is ahead of `now`.
 pub fn skew() -> Skew {
     let skew = SKEW.get().after_reading(now(), Instant(js_sys::Date::now() as u64), now());
-    if skew != SKEW.get() && !is_date_faked() {
+    if skew != SKEW.get() && (TRUSTS_DATE.get() || !is_date_faked()) {
         SKEW.set(skew);
     }
     SKEW.get()
@@ -45,6 +46,11 @@ pub fn skew() -> Skew {
 /// The date at a time of the monotonic clock, by the last reading of `skew`.
 pub fn date(at: Instant) -> Instant {
     SKEW.get().date(at)
+}
+
+/// For a broker's own thread. Whoever replaces `Date` there means the whole cluster, and the queue server follows its `Date`, too.
+pub(crate) fn trust_date() {
+    TRUSTS_DATE.set(true);
 }
 
 /// A test that replaces `Date` or `Date.now` does so only in its own thread, and the brokers would refuse or expire records with its dates.

@@ -5,6 +5,8 @@ function followSleep(slept) {
   const { now } = Date
   Object.defineProperty(performance, 'timeOrigin', { value: performance.timeOrigin + slept })
   Date.now = () => now() + slept
+  // Only in the page does this count as a test runner's fake.
+  if (!globalThis.document) Object.assign(globalThis, { Date: class extends Date {} })
   globalThis.sleepFor = (ms) => void (slept += ms)
 }
 

@@ -101,6 +101,7 @@ impl BrokerHost {
         reserve: Option<Reserve>,
     ) -> Result<BrokerHost, JsValue> {
         report_panics(post.clone());
+        clock::trust_date();
         let broker_config = BrokerConfig::from_js(&config)?;
         let opened = Store::of_config(&config, reserve).await;
         let (store, mut opened) = opened.map_err(|reason| crate::client::coded_error(&reason))?;
