@@ -331,7 +331,12 @@ test(
     const reasonOf = (page) =>
       until('it closes', () => page.evaluate(() => globalThis.tools.cluster.closed.reason?.name))
     const tabs = [await opened(await tab(browser, site)), await opened(await tab(browser, site))]
-    await tabs[1].evaluate(() => globalThis.tools.send('old'))
+    await tabs[1].evaluate(async (url) => {
+      await globalThis.tools.send('old')
+      const jobs = (globalThis.jobs = await (await import(url)).openJobs(globalThis.tools.cluster, 'work'))
+      await jobs.add('runs')
+      await new Promise((runs) => jobs.work(({ signal }) => new Promise(() => runs((globalThis.signal = signal)))))
+    }, '/sdk/jobs.js')
     const devtools = await browser.context.newCDPSession(tabs[0])
     await devtools.send('Storage.clearDataForOrigin', { origin: site.url, storageTypes: 'all' })
     const fresh = await opened(await tab(browser, site))
@@ -343,6 +348,11 @@ test(
         ['storageDeleted'],
       )
     }
+    const [reason, ...ofJobs] = await tabs[1].evaluate(async () => {
+      const refusal = await globalThis.jobs.add('late').catch((error) => error)
+      return [globalThis.tools.cluster.closed.reason, globalThis.signal.reason, refusal].map(({ message }) => message)
+    })
+    for (const message of ofJobs) assert.ok(message.endsWith(reason), message)
     assert.deepEqual(await fresh.evaluate(() => globalThis.tools.offsetsUpToNew()), [0])
 
     // Without a reload, an old tab does not see the locks of the new one.
