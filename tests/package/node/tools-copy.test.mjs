@@ -91,6 +91,11 @@ test('decoded records are copied byte for byte', async (t) => {
   assert.match(warnings, /^.*Line 5.*key is sent unchanged.*\n.*Line 6.*value is sent unchanged.*\n$/)
   const [copy, source] = await Promise.all([consume('copy'), consume('events')])
   assert.equal(withoutTopic(copy), withoutTopic(source))
+
+  const typed = ['Deleted', 'Unknown'].map((valueType) => JSON.stringify({ value: { id: '7' }, valueType }))
+  const ignored = await produce('typed', typed.join('\n'), `${registry} --property value.schema.id=${id}`)
+  assert.match(ignored, /^.*Line 2.*valueType is ignored.*\n$/)
+  assert.deepEqual((await consume('typed', registry)).match(/(?<="valueType":")\w+/g), ['Deleted', 'Created'])
 })
 
 test('numbers, and bytes that were not decoded, keep their bytes', async (t) => {

@@ -72,6 +72,13 @@ export function originOf(schema, bytes, header, json) {
   return { type, schemaHash: factsOf(schema).hash, original }
 }
 
+/** The Protobuf message with this name, which may lack its package. @param {Schema} schema @param {string} name */
+export function messageNamed(schema, name) {
+  const { messages } = factsOf(schema)
+  const found = messages.has(name) ? [name] : [...messages].filter((full) => full.endsWith(`.${name}`))
+  return found.length === 1 ? found[0] : undefined
+}
+
 /** @param {Schema} schema @param {Origin} origin */
 export const isFrom = (schema, { schemaHash }) => schemaHash === factsOf(schema).hash
 

@@ -1,6 +1,6 @@
 // Finds the schema with which a key or value is sent, by the properties of Confluent's console producers.
 import { textOf } from '../../config/text-files.js'
-import { copyOf, copyOfNumber, isFrom } from './copying.js'
+import { copyOf, copyOfNumber, isFrom, messageNamed } from './copying.js'
 import { isNumberType } from './numbers.js'
 import { warn } from './output.js'
 import { Registry } from './registry.js'
@@ -10,8 +10,8 @@ import { checked, wrong } from './usage.js'
  * @typedef {import('./input.js').Note} Note
  * @typedef {import('./copying.js').Origin} Origin
  * @typedef {object} Encoder
- * @property {(json: string, note: Note, origin?: Origin, header?: Uint8Array) => Uint8Array} encode
- *   `origin`: only for a line that `consume` has printed
+ * @property {(json: string, note: Note, origin?: Origin, header?: Uint8Array, type?: unknown) => Uint8Array} encode
+ *   `origin`: only for a line that `consume` has printed. `type`: what any line says of its Protobuf message
  * @property {(bytes: Uint8Array, header?: Uint8Array) => boolean} [isEncoded] only with a schema
  */
 
@@ -82,8 +82,11 @@ export function encoderOf(part, topic, values, properties) {
     })
     return {
       isEncoded: (bytes, header) => codec.refOf(bytes, header) !== null,
-      encode(json, note, origin, header) {
-        const bytes = copyOf(found, json, origin ?? {}, { header, message })
+      encode(json, note, origin, header, type) {
+        const isWritten = found.type === 'PROTOBUF' && type !== undefined && !origin?.schemaHash
+        const named = message ?? (isWritten ? messageNamed(found, String(type)) : undefined)
+        if (isWritten && !named) note(`its ${part}Type is ignored, because the schema has no such message`)
+        const bytes = copyOf(found, json, origin ?? {}, { header, message: named })
         if (origin && !isFrom(found, origin))
           note(`its ${part} is converted to schema ${found.id}, though it may have had another or none`)
         const { problem, unchecked } = found.check(json)

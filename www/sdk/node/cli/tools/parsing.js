@@ -100,6 +100,7 @@ export function jsonParser(properties, timestamps = properties.choice('parse.tim
       const isPrinted = isDecoded || record.offset !== undefined
       const stored =
         base64In(record, `${part}Base64`) ?? (typeof plain === 'string' && !isDecoded ? utf8Of(plain) : null)
+      if (plain !== null && `${part}Base64` in record) note(`its ${part} is ignored beside ${part}Base64`)
       if (stored && (`${part}Base64` in record || !encoder || (isPrinted && encoder.isEncoded?.(stored, header)))) {
         if (encoder?.isEncoded)
           note(`its ${part} is sent unchanged, not with the given schema, because it was not decoded`)
@@ -108,7 +109,7 @@ export function jsonParser(properties, timestamps = properties.choice('parse.tim
       if (plain === null && schemaId === undefined) return null
       const json = memberText(text, part)
       if (encoder) {
-        const bytes = encoder.encode(json, note, isPrinted ? origin : undefined, header)
+        const bytes = encoder.encode(json, note, isPrinted ? origin : undefined, header, record[`${part}Type`])
         if (encoder.isEncoded && bytes !== origin.original) headers = withoutSchemaId(headers, part)
         return bytes
       }
