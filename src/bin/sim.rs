@@ -8,7 +8,7 @@
 //! sim --seed 17                    runs one
 //! sim --seed 17 --trace 1000       runs one and prints what happened, violation or not (`make sim SEED=17`)
 //! sim --seed 17 --faults 0,3       runs one with only these of its faults (`none`: without faults)
-//! sim --queues ...                 the same with the queue server and AMQP clients; counts what the runs reach
+//! sim --queues ...                 the same with the queue server and AMQP clients
 //! ```
 //!
 //! The last line but one has a digest of everything that happened. The same seeds give the same digest in every build.
@@ -27,7 +27,7 @@ mod native {
     use std::time::{Duration, Instant};
 
     use tabmq::queue_sim::simulation as queues;
-    use tabmq::sim::{Failure, Plan, run_and_trace, shrink};
+    use tabmq_sim::{Failure, FullPlan, shrink_full};
 
     /// The result of one seed, of either simulator.
     struct Ran {
@@ -167,18 +167,16 @@ mod native {
     }
 
     fn run_kafka(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {
-        let drawn = Plan::draw(seed);
-        let numbers = arguments.faults.clone().unwrap_or_else(|| (0..drawn.faults.len()).collect());
-        let plan = drawn.with_faults(&numbers);
-        let outcome = run_and_trace(&plan, is_traced);
+        let drawn = FullPlan::draw(seed);
+        let numbers = arguments.faults.clone().unwrap_or_else(|| drawn.numbers());
+        let (outcome, reached) = drawn.with_faults(&numbers).run(is_traced);
         let failure = outcome.violation.is_some().then(|| {
-            let failure = shrink(&plan, outcome.clone());
-            let kept = failure.kept.iter().filter_map(|at| numbers.get(*at).copied()).collect();
+            let failure = shrink_full(&drawn, numbers, outcome.clone());
             let trace_lines = arguments.trace_lines.unwrap_or(failure.trace_lines);
-            Failure { kept, trace_lines, ..failure }.to_string()
+            Failure { trace_lines, ..failure }.to_string()
         });
         let tabmq::sim::Outcome { events, digest, duration, trace, .. } = outcome;
-        Ran { events, digest, duration, reached: BTreeMap::new(), trace, failure }
+        Ran { events, digest, duration, reached, trace, failure }
     }
 
     fn run_queues(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {

@@ -13,7 +13,7 @@ use tabmq_queue_server::{
     Input, Options, Output, ProtocolKind, Server, Sharing, SocketId, State, WINDOW_BYTES,
 };
 use tabmq_queues::{Event, Queues};
-use tabmq_sim::{ToClient, World};
+use tabmq_sim::{HasWallClock, ToClient, World};
 
 use crate::process::Process;
 
@@ -135,9 +135,10 @@ impl Host {
         }
         let bootstrap = world.ids().iter().map(|id| (format!("broker-{id}"), 9092)).collect();
         let options = Options { bootstrap, seed: self.rng.next_u64(), cache_bytes: self.cache_bytes };
+        let date = world.wall_clock().date(world.now());
         let mut process = Process::new(match sharing {
-            Some(sharing) => Server::sharing(world.now(), options, sharing),
-            None => Server::new(world.now(), options),
+            Some(sharing) => Server::sharing(date, options, sharing),
+            None => Server::new(date, options),
         });
         process.push(Input::Trace(self.is_tracing));
         self.processes.insert(self.newest, process);

@@ -11,7 +11,7 @@ use tabmq_client::{
 };
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::{Record, decode_records};
-use tabmq_sim::{Said, ToClient, Wired, World};
+use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
 
 /// A client, with its results.
 #[derive(Clone)]
@@ -22,8 +22,8 @@ pub(crate) struct KafkaClient<C: Client> {
 }
 
 impl<C: Client> KafkaClient<C> {
-    fn new(machine: C) -> Self {
-        Self { wired: Wired::new(machine), wake_at: None, replies: VecDeque::new() }
+    fn new(wired: Wired<C>) -> Self {
+        Self { wired, wake_at: None, replies: VecDeque::new() }
     }
 
     pub(crate) fn give(&mut self, world: &mut World, input: ClientInput<C::Call>) {
@@ -48,7 +48,7 @@ impl<C: Client> KafkaClient<C> {
 }
 
 pub(crate) fn admin(world: &World) -> KafkaClient<Admin> {
-    KafkaClient::new(Admin::new(options(world, "admin"), Duration::from_secs(10)))
+    KafkaClient::new(Wired::new(Admin::new(options(world, "admin"), Duration::from_secs(10))))
 }
 
 pub(crate) fn producer(world: &World, seed: u64) -> KafkaClient<Producer> {
@@ -72,7 +72,7 @@ pub(crate) fn producer_with(
         transactional: transactional_id.map(|id| TransactionalOptions { id: id.to_owned(), timeout }),
         create_topics: true,
     };
-    KafkaClient::new(Producer::new(options, seed))
+    KafkaClient::new(wire_with_date(Producer::new(options, seed)))
 }
 
 fn options(world: &World, name: &str) -> ClientOptions {

@@ -2,10 +2,10 @@
 
 use std::convert::Infallible;
 
-use tabmq_base::time::Instant;
+use tabmq_base::time::{Instant, Skew, Skewed};
 use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
 use tabmq_queue_server::{Input, Output, Server, State};
-use tabmq_sim::{Said, ToClient, Wired, World};
+use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
 
 /// A server as a client: one call has all inputs of a turn, and what is not for a broker is an event. The flag is
 /// the last `Turn::declines`.
@@ -55,6 +55,16 @@ impl Client for AsClient {
     }
 }
 
+impl Skewed for AsClient {
+    fn skew(&self) -> Skew {
+        self.0.skew()
+    }
+
+    fn set_skew(&mut self, skew: Skew) {
+        self.0.set_skew(skew);
+    }
+}
+
 fn from_broker(input: ClientInput<Turn>) -> Input {
     Input::Kafka(match input {
         ClientInput::Opened(conn) => ClientInput::Opened(conn),
@@ -78,7 +88,7 @@ pub(crate) struct Process {
 
 impl Process {
     pub(crate) fn new(server: Server) -> Self {
-        let wired = Wired::new(AsClient(server, false));
+        let wired = wire_with_date(AsClient(server, false));
         Self {
             wired,
             inputs: Vec::new(),

@@ -6,10 +6,10 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use tabmq_base::time::{Duration, Instant, earliest};
-use tabmq_client::{CallId, Client, ClientError, ClientInput};
+use tabmq_client::{CallId, Client, ClientError, ClientInput, Producer};
 
 use super::happening::ToClient;
-use super::wired::{Said, Wired};
+use super::wired::{Said, Wired, wire_with_date};
 use super::world::World;
 
 /// A client, with its results and events.
@@ -131,9 +131,18 @@ pub struct Clients {
 impl Clients {
     /// Starts a client.
     pub fn add<C: Client + 'static>(&mut self, machine: C) -> Handle<C> {
+        self.add_wired(Wired::new(machine))
+    }
+
+    /// Starts a producer that follows the wall clock.
+    pub(crate) fn add_producer(&mut self, producer: Producer) -> Handle<Producer> {
+        self.add_wired(wire_with_date(producer))
+    }
+
+    fn add_wired<C: Client + 'static>(&mut self, wired: Wired<C>) -> Handle<C> {
         let wake_at = Rc::<Cell<Option<Instant>>>::default();
         let driven = Rc::new(RefCell::new(Driven {
-            wired: Wired::new(machine),
+            wired,
             wake_at: wake_at.clone(),
             next_call: 0,
             unanswered: BTreeSet::new(),

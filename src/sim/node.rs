@@ -13,6 +13,8 @@ use super::storage::FaultyStorage;
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Clock {
     ahead_ms: i64,
+    /// The part of that which comes from the date at the start: see `wall_clock`.
+    origin_ms: i64,
     stopped_at: Option<Instant>,
 }
 
@@ -42,7 +44,20 @@ impl Clock {
     }
 
     pub(super) fn jump(&mut self, by: Duration) {
-        let by = by.as_millis() as i64;
+        self.shift(by.as_millis() as i64);
+    }
+
+    pub(super) fn origin_ms(&self) -> i64 {
+        self.origin_ms
+    }
+
+    /// Makes this the clock of a process that starts while the date is so far ahead of the world's time.
+    pub(super) fn set_origin(&mut self, origin_ms: i64) {
+        self.shift(origin_ms - self.origin_ms);
+        self.origin_ms = origin_ms;
+    }
+
+    fn shift(&mut self, by: i64) {
         match &mut self.stopped_at {
             Some(stopped) => *stopped = Instant(stopped.0.saturating_add_signed(by)),
             None => self.ahead_ms += by,
@@ -69,6 +84,8 @@ pub(super) struct Node {
     pub(super) broker: Option<Broker>,
     pub(super) incarnation: u64,
     /// In the world's time.
+    pub(super) started_at: Instant,
+    /// In the world's time.
     pub(super) wake_at: Option<Instant>,
     pub(super) clock: Clock,
     /// When the pause began, by the broker's clock. During a pause the host holds all inputs back.
@@ -90,6 +107,7 @@ impl Node {
             lost: None,
             broker: None,
             incarnation: 0,
+            started_at: Instant::default(),
             wake_at: None,
             clock: Clock::default(),
             paused_at: None,
@@ -101,12 +119,14 @@ impl Node {
     }
 
     /// Starts a new incarnation of the broker with the contents of its storage.
-    pub(super) fn start(&mut self, seed: u64, now: Instant) {
+    pub(super) fn start(&mut self, seed: u64, now: Instant, origin_ms: i64) {
         self.config.has_run |= self.incarnation > 0;
         self.incarnation += 1;
         self.told_full = false;
-        let found = self.storage.recovered();
-        self.broker = Some(Broker::new(self.config.clone(), found, seed, self.clock.read(now)));
+        self.started_at = now;
+        self.clock.set_origin(origin_ms);
+        let now = self.clock.read(now);
+        self.broker = self.storage.open(now).map(|found| Broker::new(self.config.clone(), found, seed, now));
     }
 
     /// Ends the broker's incarnation.

@@ -6,13 +6,13 @@ use bytes::Bytes;
 use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, LogId, Offset};
-use tabmq_log::io::IoOp;
+use tabmq_log::io::{Chunk, Claim, IoOp, SegmentRow};
 use tabmq_quorum::QUORUM_STATE_KEY;
 use tabmq_replica::HIGH_WATERMARK_CHECKPOINT_KEY;
 
 use super::fault::{Fault, FaultKind, draw_contest};
 use super::invariants::stored_end;
-use super::storage::FaultyStorage;
+use super::storage::{FaultyStorage, MemoryStorage};
 use super::world::World;
 
 /// The share of seeds without a contest of voters that have an outage of their own.
@@ -33,6 +33,8 @@ pub(super) fn draw(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
 pub(super) struct Outage {
     rng: Rng,
     victim: Option<BrokerId>,
+    /// True if the damage is that values can't be read any more.
+    pub(super) loses_values: bool,
     /// The number of all brokers' starts at the beginning.
     starts: u64,
 }
@@ -42,15 +44,20 @@ impl Outage {
     pub(super) fn begin(
         world: &mut World,
         seed: u64,
+        loses_values: bool,
         can_spare: impl Fn(&World, BrokerId) -> bool,
     ) -> Outage {
         let (mut rng, ids) = (Rng::new(!seed), world.ids());
-        let victim = pick(&mut rng, &ids).filter(|id| can_spare(world, *id));
+        let spared = |id: &BrokerId| can_spare(world, *id);
+        let victim = match loses_values {
+            true => pick(&mut rng, &ids.iter().copied().filter(spared).collect::<Vec<_>>()),
+            false => pick(&mut rng, &ids).filter(spared),
+        };
         match rng.below(2) {
             0 => FaultKind::CrashAll { seed }.begin(world),
             _ => ids.iter().for_each(|id| world.halt(*id)),
         }
-        Outage { rng, victim, starts: starts(world) }
+        Outage { rng, victim, loses_values, starts: starts(world) }
     }
 
     /// Ends the brokers that are still shutting down. Returns the one to damage, unless a broker has run meanwhile.
@@ -62,7 +69,7 @@ impl Outage {
     /// Damages a broker's storage, and says how.
     pub(super) fn damage(&mut self, world: &mut World, id: BrokerId) -> String {
         let rng = &mut self.rng;
-        if rng.below(3) == 0 {
+        if !self.loses_values && rng.below(3) == 0 {
             world.lose_storage(id);
             return "all of it is deleted".to_owned();
         }
@@ -71,10 +78,10 @@ impl Outage {
         let end = |id| stored_end(world, id, LogId::METADATA);
         let spares_metadata = world.ids().into_iter().any(|other| end(other) < end(id));
         let Some(storage) = world.storage_mut(id) else { return String::new() };
-        let mut done = Vec::new();
+        let (mut done, damage) = (Vec::new(), if self.loses_values { lose_value } else { damage_log });
         for log in storage.log_ids() {
             if rng.below(2) == 0 && !(spares_metadata && log == LogId::METADATA) {
-                done.extend(damage_log(storage, log, rng).map(|what| format!("{log} {what}")));
+                done.extend(damage(storage, log, rng).map(|what| format!("{log} {what}")));
             }
         }
         for key in [QUORUM_STATE_KEY, HIGH_WATERMARK_CHECKPOINT_KEY] {
@@ -127,6 +134,22 @@ fn damage_log(storage: &mut FaultyStorage, log: LogId, rng: &mut Rng) -> Option<
             Some(format!("has a flipped bit in byte {at} of the chunk at {base}"))
         }
     }
+}
+
+fn lose_value(storage: &mut FaultyStorage, log: LogId, rng: &mut Rng) -> Option<String> {
+    if rng.below(4) == 0 {
+        let base = pick(rng, &MemoryStorage::recovered(storage).logs.get(&log)?.rows)?.base;
+        storage.unreadable.insert(log);
+        let rows = vec![SegmentRow { base, bytes: Bytes::new() }];
+        storage.tamper(IoOp::Append { log, chunks: Vec::new(), rows, flush: true, claim: Claim::None });
+        return Some(format!("can't read the row of segment {base}"));
+    }
+    // The newest chunk is a case of its own: the log can't tell where it ended.
+    let chunk = if rng.below(3) == 0 { storage.last_chunk(log) } else { pick(rng, &storage.chunks(log)) };
+    let base = chunk?.base;
+    storage.unreadable.insert(log);
+    storage.replace_chunk(log, Chunk { base, bytes: Bytes::new() });
+    Some(format!("can't read the chunk at {base}"))
 }
 
 fn starts(world: &World) -> u64 {

@@ -78,7 +78,7 @@ impl Relay {
         let name = format!("{RELAY} {}", self.started);
         let protocol = GroupProtocol::Consumer { member_id: name.clone(), assignor: None };
         let consumer = clients.add(Consumer::new(ConsumerOptions { protocol, ..self.consumer.clone() }));
-        let producer = clients.add(Producer::new(self.producer.clone(), self.rng.next_u64()));
+        let producer = clients.add_producer(Producer::new(self.producer.clone(), self.rng.next_u64()));
         producer.call(world, ProducerCall::Begin);
         let step = Step::Beginning;
         self.processes.push(Process { name, producer, consumer, step, has_joined: false, next: 0 });

@@ -9,10 +9,11 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::Broker;
 
+use super::computer::ComputerFault;
 use super::fault::{self, Fault, VOTERS};
-use super::invariants::{Checker, Violation, all_caught_up, metadata_caught_up};
+use super::invariants::{Checker, DatesHold, Violation, all_caught_up, metadata_caught_up};
 use super::outage;
-use super::schedule::Schedule;
+use super::schedule::{Reached, Schedule, WithComputer};
 use super::workload::{CONSUMERS, Workload};
 use super::world::{Latencies, World};
 
@@ -85,6 +86,40 @@ impl Plan {
     }
 }
 
+/// A plan with the faults of the computer. Their numbers follow those of the cluster's faults.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct FullPlan {
+    /// The brokers and their faults.
+    pub cluster: Plan,
+    /// The faults of the computer.
+    pub computer: Vec<ComputerFault>,
+}
+
+impl FullPlan {
+    /// Draws everything from the seed.
+    pub fn draw(seed: u64) -> FullPlan {
+        let cluster = Plan::draw(seed);
+        FullPlan { computer: ComputerFault::draw(seed, cluster.brokers, cluster.span), cluster }
+    }
+
+    /// The numbers of all faults.
+    pub fn numbers(&self) -> Vec<usize> {
+        (0..self.cluster.faults.len() + self.computer.len()).collect()
+    }
+
+    /// The same plan with only these of its faults, by number.
+    pub fn with_faults(&self, kept: &[usize]) -> FullPlan {
+        let own = (self.cluster.faults.len()..).zip(&self.computer).filter(|(at, _)| kept.contains(at));
+        FullPlan { cluster: self.cluster.with_faults(kept), computer: own.map(|(_, fault)| *fault).collect() }
+    }
+
+    /// As [`run_and_trace`], and counts the faults of the computer.
+    pub fn run(&self, always_traces: bool) -> (Outcome, Reached) {
+        run_with(&self.cluster, &self.computer, always_traces)
+    }
+}
+
 fn config(id: i32) -> BrokerConfig {
     let mut config =
         BrokerConfig::new(Profile::Lab, BrokerId(id), (1..=VOTERS as i32).map(BrokerId).collect());
@@ -144,7 +179,11 @@ pub fn run(plan: &Plan) -> Outcome {
 
 /// As [`run`]. With `always`, the outcome of a run without a violation has its trace, too.
 pub fn run_and_trace(plan: &Plan, always: bool) -> Outcome {
-    let mut run = Run::new(plan);
+    run_with(plan, &[], always).0
+}
+
+fn run_with(plan: &Plan, computer: &[ComputerFault], always: bool) -> (Outcome, Reached) {
+    let mut run = Run::new(plan, computer);
     let ended = catch_unwind(AssertUnwindSafe(|| run.go()));
     let violation = match ended {
         Ok(checked) => checked.err(),
@@ -156,14 +195,17 @@ pub fn run_and_trace(plan: &Plan, always: bool) -> Outcome {
         }
     };
     let trace = if always || violation.is_some() { run.trace() } else { Vec::new() };
-    Outcome {
+    let mut reached = run.schedule.reached();
+    reached.extend((run.dates.expiries > 0).then_some(("records expire", run.dates.expiries)));
+    let outcome = Outcome {
         events: run.world.steps(),
         digest: run.world.digest(),
         duration: run.world.now().since(START),
         acked: run.workload.acked(),
         violation,
         trace,
-    }
+    };
+    (outcome, reached)
 }
 
 struct Run<'a> {
@@ -172,17 +214,21 @@ struct Run<'a> {
     workload: Workload,
     checker: Checker,
     schedule: Schedule,
+    dates: DatesHold,
+    date_moves: bool,
     turns: u64,
 }
 
 impl<'a> Run<'a> {
-    fn new(plan: &'a Plan) -> Self {
+    fn new(plan: &'a Plan, computer: &[ComputerFault]) -> Self {
         Self {
             plan,
             world: plan.world(),
             workload: Workload::new(plan.seed ^ 0x77ad, START, plan.brokers),
             checker: Checker::default(),
-            schedule: Schedule::new(plan.faults.clone(), START),
+            schedule: Schedule::new(plan.faults.clone(), START).with_computer(computer),
+            dates: DatesHold::default(),
+            date_moves: computer.iter().any(ComputerFault::moves_date),
             turns: 0,
         }
     }
@@ -193,7 +239,7 @@ impl<'a> Run<'a> {
             let idle = ids.iter().find(|id| !run.world.broker(**id).is_some_and(Broker::is_running));
             idle.map(|id| format!("broker {id} does not run"))
         })?;
-        self.workload.create_topics(&mut self.world);
+        self.workload.create_topics(&mut self.world, self.date_moves);
         self.until(BOOT_MAX, "the first topics exist", |run| {
             let asked =
                 (!run.workload.admin_is_idle()).then(|| "the admin client waits for results".to_owned());
@@ -264,6 +310,8 @@ impl<'a> Run<'a> {
         while let Some(id) = self.world.next_touched() {
             self.checker.look_at(&self.world, id)?;
         }
+        let stable = if self.schedule.has_disturbed { 0 } else { self.plan.brokers };
+        self.dates.look(&self.world, &self.checker, stable)?;
         self.workload.gather(&mut self.world, &self.checker)
     }
 

@@ -1,18 +1,38 @@
 //! Begins and ends the faults of a run at their times, and weakens those that no cluster could survive at that moment.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 
+use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::Broker;
 
+use super::computer::{ComputerFault, Kind};
 use super::fault::{Fault, FaultKind, VOTERS};
 use super::invariants::{Checker, metadata_caught_up};
 use super::outage::Outage;
-use super::world::World;
+use super::world::{HasWallClock, World};
 
 /// A broker notices every pause that is at least this long: a session in the profile `lab`.
 const LONG_PAUSE: Duration = Duration::from_secs(1);
+
+/// The loss of values waits for a moment at which the cluster can survive it: so long each time, and so often in a run.
+const WAIT: Duration = Duration::from_millis(150);
+const WAITS_MAX: u32 = 30;
+/// Longer than any run.
+const FOR_EVER: Duration = Duration::from_secs(3600);
+
+/// How often a run has reached each situation of interest.
+pub type Reached = BTreeMap<&'static str, u64>;
+
+/// A schedule that also has the faults of the computer.
+pub trait WithComputer {
+    /// Adds these faults before the start. Their numbers follow those of the others.
+    fn with_computer(self, faults: &[ComputerFault]) -> Self;
+    /// How many of each kind have happened.
+    fn reached(&self) -> Reached;
+}
 
 /// The clients of a run, as far as faults concern them.
 pub trait Affected {
@@ -32,10 +52,21 @@ struct Due {
     fault: usize,
 }
 
+impl Due {
+    fn tell(self, fault: &dyn Display) -> String {
+        format!("fault {} {}: {fault}", self.fault, if self.begins { "begins" } else { "ends" })
+    }
+}
+
 /// See the file's head.
 #[derive(Debug, Clone)]
 pub struct Schedule {
     faults: Vec<Fault>,
+    computer: Vec<ComputerFault>,
+    reached: Reached,
+    waits: u32,
+    /// True once a fault has done more than move the date.
+    pub(super) has_disturbed: bool,
     /// By time, the latest first.
     due: Vec<Due>,
     /// The outages that have begun, by the numbers of their faults.
@@ -46,11 +77,25 @@ pub struct Schedule {
     pub told: Vec<(Instant, String)>,
 }
 
+impl WithComputer for Schedule {
+    fn with_computer(self, faults: &[ComputerFault]) -> Self {
+        Self { computer: faults.to_vec(), ..self }
+    }
+
+    fn reached(&self) -> Reached {
+        self.reached.clone()
+    }
+}
+
 impl Schedule {
     /// A schedule that has not started.
     pub fn new(faults: Vec<Fault>, _now: Instant) -> Self {
         Self {
             faults,
+            computer: Vec::new(),
+            reached: Reached::new(),
+            waits: 0,
+            has_disturbed: false,
             due: Vec::new(),
             outages: BTreeMap::new(),
             restarts: BTreeSet::new(),
@@ -60,11 +105,12 @@ impl Schedule {
 
     /// Counts the times of the faults from `begin`.
     pub fn start(&mut self, begin: Instant) {
-        let all = self.faults.iter().enumerate();
+        let times = self.faults.iter().map(|fault| (fault.at_ms, fault.for_ms));
+        let all = times.chain(self.computer.iter().map(|fault| (fault.at_ms, fault.for_ms))).enumerate();
         self.due = all
-            .flat_map(|(number, fault)| {
-                let at = begin + Duration::from_millis(fault.at_ms);
-                let end = at + Duration::from_millis(fault.for_ms);
+            .flat_map(|(number, (at_ms, for_ms))| {
+                let at = begin + Duration::from_millis(at_ms);
+                let end = at + Duration::from_millis(for_ms);
                 [Due { at, begins: true, fault: number }, Due { at: end, begins: false, fault: number }]
             })
             .collect();
@@ -88,9 +134,11 @@ impl Schedule {
     }
 
     fn change(&mut self, due: Due, world: &mut World, checker: &mut Checker, clients: &mut impl Affected) {
-        let Some(fault) = self.faults.get(due.fault) else { return };
-        let verb = if due.begins { "begins" } else { "ends" };
-        self.told.push((world.now(), format!("fault {} {verb}: {fault}", due.fault)));
+        let Some(fault) = self.faults.get(due.fault) else {
+            return self.change_computer(due, world, checker, clients.is_idle());
+        };
+        self.told.push((world.now(), due.tell(fault)));
+        self.has_disturbed = true;
         match &fault.kind {
             FaultKind::KillConsumer { index, silent } => {
                 if due.begins {
@@ -100,7 +148,7 @@ impl Schedule {
             FaultKind::CrashAll { seed } if due.begins => {
                 let can_spare =
                     |world: &World, id| self.may_lose_storage(id, world, checker, clients.is_idle());
-                let outage = Outage::begin(world, *seed, can_spare);
+                let outage = Outage::begin(world, *seed, false, can_spare);
                 self.outages.insert(due.fault, outage);
             }
             FaultKind::CrashAll { .. } => self.end_outage(due.fault, world, checker),
@@ -133,11 +181,49 @@ impl Schedule {
         }
     }
 
+    fn change_computer(&mut self, due: Due, world: &mut World, checker: &mut Checker, is_idle: bool) {
+        let Some(&fault) = self.computer.get(due.fault - self.faults.len()) else { return };
+        let is_risky =
+            || !world.ids().into_iter().any(|id| self.may_lose_storage(id, world, checker, is_idle));
+        if matches!(fault.kind, Kind::Unreadable { .. }) && due.begins && self.waits < WAITS_MAX && is_risky()
+        {
+            return self.postpone(due);
+        }
+        self.told.push((world.now(), due.tell(&fault)));
+        self.has_disturbed |= !fault.moves_date();
+        *self.reached.entry(fault.name()).or_default() += u64::from(due.begins);
+        match (fault.kind, due.begins) {
+            (Kind::Sleep { ms } | Kind::Jump { by_ms: ms }, true) => world.jump_date(ms),
+            (Kind::Unreadable { seed }, true) => {
+                let can_spare = |world: &World, id| self.may_lose_storage(id, world, checker, is_idle);
+                let outage = Outage::begin(world, seed, true, can_spare);
+                self.outages.insert(due.fault, outage);
+            }
+            (Kind::Unreadable { .. }, false) => self.end_outage(due.fault, world, checker),
+            (Kind::Stall { broker }, true) => {
+                world.stall_storage(broker, Duration::from_millis(fault.for_ms))
+            }
+            (Kind::Hang { broker, .. }, true) => world.stall_storage(broker, FOR_EVER),
+            (Kind::Hang { broker, seed }, false) => world.abandon_storage_calls(broker, Rng::new(seed)),
+            (Kind::Sleep { .. } | Kind::Jump { .. } | Kind::Stall { .. }, false) => {}
+        }
+    }
+
+    fn postpone(&mut self, begin: Due) {
+        self.waits += 1;
+        self.due.push(begin);
+        self.due.iter_mut().filter(|due| due.fault == begin.fault).for_each(|due| due.at = due.at + WAIT);
+        self.due.sort_by(|a, b| b.cmp(a));
+    }
+
     fn end_outage(&mut self, fault: usize, world: &mut World, checker: &mut Checker) {
         let Some(mut outage) = self.outages.remove(&fault) else { return };
         if let Some(id) = outage.settle(world) {
             checker.loses_storage(world, id);
             let what = outage.damage(world, id);
+            if outage.loses_values && !what.is_empty() {
+                *self.reached.entry("values are unreadable").or_default() += 1;
+            }
             self.told.push((world.now(), format!("the storage of broker {id} is damaged: {what}")));
         }
         self.restarts.extend(outage.restarts(world));

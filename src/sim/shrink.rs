@@ -1,6 +1,6 @@
 //! Shrinks a failing run to the faults that it needs to fail.
 
-use super::run::{Outcome, Plan, run};
+use super::run::{FullPlan, Outcome, Plan, run};
 
 /// How many of the last lines of a trace are printed.
 const TRACE_LINES: usize = 80;
@@ -10,7 +10,7 @@ const TRACE_LINES: usize = 80;
 pub struct Failure {
     /// The seed of the run.
     pub seed: u64,
-    /// The plan with only the faults that the violation needs.
+    /// The plan with only the faults that the violation needs. Those of the computer are only in `kept`.
     pub plan: Plan,
     /// The numbers of these faults in the seed's list.
     pub kept: Vec<usize>,
@@ -30,15 +30,23 @@ pub fn run_seed(seed: u64) -> (Outcome, Option<Failure>) {
 
 /// Removes one fault after another, as long as a violation of the same invariant remains.
 pub fn shrink(plan: &Plan, outcome: Outcome) -> Failure {
+    shrink_full(
+        &FullPlan { cluster: plan.clone(), computer: Vec::new() },
+        (0..plan.faults.len()).collect(),
+        outcome,
+    )
+}
+
+/// As [`shrink`], for a run with the faults in `kept`.
+pub fn shrink_full(plan: &FullPlan, mut kept: Vec<usize>, outcome: Outcome) -> Failure {
     let invariant = |outcome: &Outcome| outcome.violation.as_ref().map(|violation| violation.invariant);
-    let mut kept: Vec<usize> = (0..plan.faults.len()).collect();
     let mut best = outcome;
     let mut at = kept.len();
     while at > 0 {
         at -= 1;
         let mut fewer = kept.clone();
         fewer.remove(at);
-        let outcome = run(&plan.with_faults(&fewer));
+        let (outcome, _) = plan.with_faults(&fewer).run(false);
         if outcome.violation.is_some() && invariant(&outcome) == invariant(&best) {
             kept = fewer;
             best = outcome;
@@ -46,7 +54,8 @@ pub fn shrink(plan: &Plan, outcome: Outcome) -> Failure {
             at = kept.len();
         }
     }
-    Failure { seed: plan.seed, plan: plan.with_faults(&kept), kept, outcome: best, trace_lines: TRACE_LINES }
+    let plan = plan.cluster.with_faults(&kept);
+    Failure { seed: plan.seed, plan, kept, outcome: best, trace_lines: TRACE_LINES }
 }
 
 impl std::fmt::Display for Failure {
@@ -58,6 +67,13 @@ impl std::fmt::Display for Failure {
         let plan = &self.plan;
         writeln!(f, "\nseed {}: {} brokers, faults within {:?}:", self.seed, plan.brokers, plan.span)?;
         for (number, fault) in self.kept.iter().zip(&plan.faults) {
+            writeln!(f, "  {number}: {fault}")?;
+        }
+        let drawn = FullPlan::draw(self.seed);
+        let computer = (drawn.cluster.faults.len()..).zip(&drawn.computer);
+        for (number, fault) in
+            computer.filter(|(at, _)| self.kept.iter().skip(plan.faults.len()).any(|kept| kept == at))
+        {
             writeln!(f, "  {number}: {fault}")?;
         }
         if let Some(violation) = &self.outcome.violation {

@@ -10,17 +10,21 @@
 //!
 //! With `use_journal` it reads what a browser's storage would, through the journal (`journaled`).
 
+use std::cell::RefCell;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Deref;
 
-use super::journaled::Journaled;
+use super::host_bug::HostBug;
+use super::journaled::{Journaled, at_once};
 use tabmq_base::rng::Rng;
+use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, Offset};
+use tabmq_log::Opened;
 use tabmq_log::io::{Chunk, Claim, IoError, IoOp, IoResult, Recovered, SegmentRow};
 use tabmq_quorum::{QUORUM_STATE_KEY, QuorumState};
 pub use tabmq_storage::memory::MemoryStorage;
 use tabmq_storage::space::{PARTS, Remedy, Space};
-use tabmq_storage::{Inventory, SyncStorage};
+use tabmq_storage::{Inventory, SyncStorage, open_logs_with};
 
 /// The reserve, in bytes: released in `space::PARTS` parts.
 const RESERVE_BYTES: usize = 64 * 1024;
@@ -52,6 +56,8 @@ pub struct FaultyStorage {
     writes: u64,
     /// The chunks that `replace_chunk` has stored, each with the one that it replaced.
     replaced: Vec<(LogId, Chunk, Chunk)>,
+    /// The logs in which a fault has made a value unreadable. It is read as empty, as in `web::indexed_db::unreadable`.
+    pub(super) unreadable: BTreeSet<LogId>,
 }
 
 impl Deref for FaultyStorage {
@@ -78,10 +84,14 @@ impl FaultyStorage {
     /// Executes one operation, wholly or not at all. Operations of a log must come in the order they were submitted.
     pub fn execute(&mut self, op: IoOp) -> IoResult {
         if let IoOp::Read { log, from, bytes_max } = op {
-            return IoResult::Read(match &self.journaled {
+            let chunks = match &self.journaled {
                 Some(journaled) => journaled.read(&self.stored, log, from, bytes_max),
                 None => self.read(log, from, bytes_max),
-            });
+            };
+            if HostBug::LostValueFailsReads.is_on() && chunks.iter().any(|chunk| chunk.bytes.is_empty()) {
+                return IoResult::Failed(IoError::Other("a value is not readable".to_owned()));
+            }
+            return IoResult::Read(chunks);
         }
         self.writes += 1;
         let refused = self.deletions_refused && matches!(op, IoOp::DeleteLog { .. });
@@ -175,6 +185,23 @@ impl FaultyStorage {
             journaled.reopen(&mut self.stored);
         }
         self.stored.recovered()
+    }
+
+    /// What a broker starts with; `None` if a read fails. After a loss of values, the logs are opened as in a browser.
+    pub(super) fn open(&mut self, date: Instant) -> Option<Opened> {
+        if self.unreadable.is_empty() {
+            return Some(self.recovered().into());
+        }
+        let (storage, mut lost) = (RefCell::new(std::mem::take(self)), Vec::new());
+        let opened = at_once(open_logs_with(&storage, date, &mut |log, chunks| {
+            lost.extend(chunks.iter().filter(|chunk| chunk.bytes.is_empty()).map(|chunk| (log, chunk.base)));
+        }));
+        *self = storage.into_inner();
+        let mut opened = opened.ok()?;
+        for (log, base) in lost {
+            opened.logs.get_mut(&log)?.note_stored(base.plus(1));
+        }
+        Some(opened)
     }
 
     /// Lets the next write, to a log or of a small value, fail with `error`. Each further call lets one more write
@@ -308,9 +335,9 @@ impl FaultyStorage {
         chunks
     }
 
-    /// True if a chunk of this log was ever replaced by a damaged one.
+    /// True if a value of this log was ever lost, or replaced by a damaged one.
     pub(super) fn was_damaged(&self, log: LogId) -> bool {
-        self.replaced.iter().any(|(of, ..)| *of == log)
+        self.unreadable.contains(&log) || self.replaced.iter().any(|(of, ..)| *of == log)
     }
 
     /// Replaces the bytes of a stored chunk, like a torn or rotten write. False if there is no chunk at `base`.
@@ -352,12 +379,9 @@ fn bytes_put(op: &IoOp) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use std::cell::RefCell;
-
     use bytes::Bytes;
 
     use super::*;
-    use crate::journaled::at_once;
     use tabmq_storage::conformance::{self, Subject};
 
     struct Memory(RefCell<FaultyStorage>);

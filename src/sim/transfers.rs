@@ -78,7 +78,7 @@ impl Transfers {
     fn start_process(&mut self, clients: &mut Clients, now: Instant) {
         self.started += 1;
         let name = format!("mover {}", self.started);
-        let handle = clients.add(Producer::new(self.options.clone(), self.rng.next_u64()));
+        let handle = clients.add_producer(Producer::new(self.options.clone(), self.rng.next_u64()));
         self.processes.push(Process { name, handle, step: Step::Idle, next_at: now });
     }
 

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use tabmq_base::time::Instant;
+use tabmq_base::time::{Instant, Skew, Skewed};
 use tabmq_base::types::BrokerId;
 use tabmq_client::{CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, NetOutput};
 
 use super::happening::ToClient;
 use super::tap::ClientConn;
-use super::world::World;
+use super::wall_clock::shifted;
+use super::world::{HasWallClock, World};
 
 /// What a client tells the program that uses it.
 #[derive(Debug, Clone)]
@@ -26,12 +27,27 @@ pub struct Wired<C> {
     /// The client's id for each connection, by the world's id, and the reverse.
     by_world: BTreeMap<ClientConn, ConnId>,
     by_client: BTreeMap<ConnId, ClientConn>,
+    /// Only for a client that needs dates.
+    set_skew: Option<fn(&mut C, Skew)>,
+    /// Set in the first turn: see `wall_clock`.
+    origin_ms: Option<i64>,
+}
+
+/// As `Wired::new`, for a client that needs dates.
+pub fn wire_with_date<C: Client + Skewed>(machine: C) -> Wired<C> {
+    Wired { set_skew: Some(C::set_skew), ..Wired::new(machine) }
 }
 
 impl<C: Client> Wired<C> {
     /// A client without connections.
     pub fn new(machine: C) -> Self {
-        Self { machine, by_world: BTreeMap::new(), by_client: BTreeMap::new() }
+        Self {
+            machine,
+            by_world: BTreeMap::new(),
+            by_client: BTreeMap::new(),
+            set_skew: None,
+            origin_ms: None,
+        }
     }
 
     /// The client's state machine.
@@ -46,13 +62,17 @@ impl<C: Client> Wired<C> {
         input: ClientInput<C::Call>,
         mut hear: impl FnMut(Said<C::Reply, C::Event>),
     ) -> Option<Instant> {
-        self.machine.handle(world.now(), input);
+        let origin_ms = *self.origin_ms.get_or_insert_with(|| world.wall_clock().ahead_ms());
+        if let Some(set_skew) = self.set_skew {
+            set_skew(&mut self.machine, world.wall_clock().skew(world.now(), origin_ms));
+        }
+        self.machine.handle(shifted(world.now(), origin_ms), input);
         loop {
             match self.machine.poll_output() {
                 ClientOutput::Net(output) => self.carry_out(world, output),
                 ClientOutput::Reply(call, result) => hear(Said::Reply(call, result)),
                 ClientOutput::Event(event) => hear(Said::Event(event)),
-                ClientOutput::Wait(deadline) => return deadline,
+                ClientOutput::Wait(deadline) => return deadline.map(|at| shifted(at, -origin_ms)),
             }
         }
     }

@@ -21,7 +21,8 @@ use tabmq_client::{
 use super::audit::{Audit, committed_reader};
 use super::clients::{Clients, Handle};
 use super::invariants::{
-    AckedRecordsKept, Checked, Checker, ConsumersSeeCommitted, OneOwner, PartitionOrder, RESULTS, Violation,
+    AckedRecordsKept, Checked, Checker, ConsumersSeeCommitted, DatesHold, EXPIRING, OneOwner, PartitionOrder,
+    RESULTS, Violation,
 };
 use super::membership::Membership;
 use super::records::{RecordName, Told};
@@ -60,7 +61,8 @@ struct ProducerLoad {
     /// `None` lets the partitioner choose by key.
     partitions: Option<u64>,
     next: u64,
-    calls: BTreeMap<CallId, Vec<RecordName>>,
+    /// The time of each call, that of the oldest one that was open then, and its records.
+    calls: BTreeMap<CallId, (Instant, Instant, Vec<RecordName>)>,
     pause_max_ms: u64,
     next_at: Instant,
 }
@@ -150,7 +152,8 @@ impl Workload {
             .iter()
             .map(|kind| ProducerLoad {
                 name: kind.name,
-                handle: clients.add(Producer::new(producer_options(kind, &mut rng, brokers), rng.next_u64())),
+                handle: clients
+                    .add_producer(Producer::new(producer_options(kind, &mut rng, brokers), rng.next_u64())),
                 acks: kind.acks,
                 idempotent: kind.idempotent,
                 topic: kind.topic,
@@ -254,14 +257,19 @@ impl Workload {
         self.clients.step(world, until)
     }
 
-    /// Requests the creation of the topics.
-    pub fn create_topics(&mut self, world: &mut World) {
+    /// Requests the creation of the topics. With `date_moves`, one without consumers has a short retention.
+    pub fn create_topics(&mut self, world: &mut World, date_moves: bool) {
+        let retention = |name| EXPIRING.iter().filter(move |_| date_moves && name == SOLO);
         let results = self.relay.as_ref().map(|_| (RESULTS, 1, 3, Configs::default()));
         let topics = TOPICS.iter().chain(&results).map(|(name, partitions, replicas, configs)| NewTopic {
             topic: (*name).to_owned(),
             partitions: Some(*partitions),
             replication_factor: Some(*replicas),
-            configs: configs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
+            configs: configs
+                .iter()
+                .chain(retention(*name))
+                .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+                .collect(),
             ..NewTopic::default()
         });
         self.admin.call(world, AdminCall::CreateTopics { topics: topics.collect(), validate_only: false });
@@ -428,7 +436,9 @@ impl Workload {
         }
         for load in &mut self.producers {
             for (_, call, result) in load.handle.take_replies() {
-                let Some(names) = load.calls.remove(&call) else { continue };
+                let Some((sent_at, oldest, names)) = load.calls.remove(&call) else { continue };
+                result.as_ref().err().map_or(Ok(()), |error| DatesHold::failed(world, oldest, error))?;
+                DatesHold::sent(world, checker, sent_at, &names)?;
                 match result {
                     Ok(ProducerReply::Sent(sent)) => {
                         self.probes = self.probes.saturating_sub(usize::from(!self.sending));
@@ -598,7 +608,8 @@ impl ProducerLoad {
             timeout: None,
         };
         let id = self.handle.call(world, call);
-        self.calls.insert(id, names);
+        let oldest = self.calls.values().next().map_or(world.now(), |(at, ..)| *at);
+        self.calls.insert(id, (world.now(), oldest, names));
     }
 }
 

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use bytes::Bytes;
-use tabmq_base::time::Instant;
+use tabmq_base::time::{Duration, Instant};
 use tabmq_queues::Message;
+use tabmq_sim::WallClock;
 
 use super::layout::{Kind, Layout, Queue};
 use crate::ServerId;
@@ -123,6 +124,9 @@ impl fmt::Display for Seen<'_> {
 #[derive(Debug, Clone)]
 pub(super) struct Ledger {
     pub(super) now: Instant,
+    pub(super) wall_clock: WallClock,
+    /// See `Plan::long_delay_ms`.
+    pub(super) long_delay_ms: u64,
     pub(super) layout: Layout,
     /// By number.
     pub(super) published: Vec<Published>,
@@ -145,6 +149,8 @@ impl Ledger {
     pub(super) fn new(now: Instant, layout: Layout) -> Self {
         Self {
             now,
+            wall_clock: WallClock::default(),
+            long_delay_ms: 0,
             layout,
             published: Vec::new(),
             entries: BTreeMap::new(),
@@ -155,6 +161,16 @@ impl Ledger {
             ended: BTreeSet::new(),
             spilled_at: BTreeMap::new(),
         }
+    }
+
+    /// Makes one delay in three a long one.
+    pub(super) fn stretched(&self, delay_ms: u64) -> u64 {
+        if delay_ms % 3 == 1 { delay_ms + self.long_delay_ms } else { delay_ms }
+    }
+
+    /// True if a delay or a time to live of a message that was sent at `since` can be over by the wall clock.
+    pub(super) fn may_be_over(&self, since: Instant, ms: u64) -> bool {
+        self.wall_clock.most_passed(since, self.now) >= Duration::from_millis(ms)
     }
 
     pub(super) fn next_number(&self) -> Number {

@@ -1,16 +1,18 @@
 //! The plan of a run, which its seed determines.
 
 use tabmq_base::rng::Rng;
+use tabmq_sim::ComputerFault;
 
 use super::fault::{self, QueueFault};
 use super::layout::{Layout, one_in, pick};
 
-/// See the file's head. Its faults are numbered: first those of the cluster, then its own.
+/// See the file's head. Its faults are numbered: first those of the cluster, then its own, then those of the computer.
 #[derive(Debug, Clone)]
 pub struct Plan {
     /// The brokers and their faults, as in Kafka's run with this seed.
     pub(super) cluster: tabmq_sim::Plan,
     pub(super) faults: Vec<QueueFault>,
+    pub(super) computer: Vec<ComputerFault>,
     pub(super) layout: Layout,
     pub(super) cache_bytes: usize,
     /// How many messages are larger than a record of the journal.
@@ -32,6 +34,7 @@ impl Plan {
         let rng = &mut Rng::new(seed ^ 0x0a3c_9091);
         Self {
             faults: fault::draw(rng, cluster.span.as_millis() as u64),
+            computer: ComputerFault::draw(seed, cluster.brokers, cluster.span),
             cluster,
             layout: Layout::draw(rng),
             cache_bytes: pick(rng, &[0, 2000, 20_000, 64 << 20]),
@@ -51,13 +54,21 @@ impl Plan {
     /// Each fault in words, by number.
     pub fn faults(&self) -> Vec<String> {
         let of_cluster = self.cluster.faults.iter().map(ToString::to_string);
-        of_cluster.chain(self.faults.iter().map(ToString::to_string)).collect()
+        let own = self.faults.iter().map(ToString::to_string);
+        of_cluster.chain(own).chain(self.computer.iter().map(ToString::to_string)).collect()
     }
 
     /// The same plan with only these of its faults, by number.
     pub fn with_faults(&self, kept: &[usize]) -> Self {
         let own = (self.cluster.faults.len()..).zip(&self.faults).filter(|(at, _)| kept.contains(at));
         let faults = own.map(|(_, fault)| fault.clone()).collect();
-        Self { cluster: self.cluster.with_faults(kept), faults, ..self.clone() }
+        let computer = (self.cluster.faults.len() + self.faults.len()..).zip(&self.computer);
+        let computer = computer.filter(|(at, _)| kept.contains(at)).map(|(_, fault)| *fault).collect();
+        Self { cluster: self.cluster.with_faults(kept), faults, computer, ..self.clone() }
+    }
+
+    /// What some delays have on top, in ms. Only a jump of the date gets a run past it.
+    pub(super) fn long_delay_ms(&self) -> u64 {
+        if self.computer.iter().any(ComputerFault::moves_date) { 3_600_000 } else { 0 }
     }
 }

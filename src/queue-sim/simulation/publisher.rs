@@ -54,7 +54,7 @@ impl Publisher {
     fn publish(&mut self, link: &mut Link, context: &mut Context<'_>, transaction: Option<Number>) -> Number {
         let Context { rng, judge, .. } = context;
         let (layout, number) = (&judge.ledger.layout, judge.ledger.next_number());
-        let delay_ms = if one_in(rng, 10) { 1 + rng.below(1200) } else { 0 };
+        let delay_ms = if one_in(rng, 10) { judge.ledger.stretched(1 + rng.below(1200)) } else { 0 };
         // A refusal would end a transaction with an error, and nobody would hear of it after a delay.
         let takes = |queue: &Queue| {
             queue.is_target()

@@ -9,7 +9,7 @@ use tabmq_base::types::{BrokerId, LogId, Offset, TopicPartition};
 use tabmq_client::{Admin, AdminCall, CallId, ClientInput, NewTopic};
 use tabmq_queue_server::JOURNAL_TOPIC;
 use tabmq_sim::invariants::{Checked, Checker, Violation, metadata_caught_up};
-use tabmq_sim::{Affected, Schedule, World};
+use tabmq_sim::{Affected, HasWallClock, Schedule, WithComputer, World};
 
 use super::intruder::Intruder;
 use super::invariants::{journal_matches_memory, length_limit, progress};
@@ -64,6 +64,7 @@ pub fn run_and_trace(plan: &Plan, is_traced: bool) -> Outcome {
             what: text.unwrap_or("a panic without a message").to_owned(),
         })
     });
+    run.workload.judge.reached.extend(run.schedule.reached());
     Outcome {
         events: run.world.steps(),
         digest: run.world.digest() ^ run.digest,
@@ -129,6 +130,7 @@ impl<'a> Run<'a> {
     fn go(&mut self) -> Checked {
         self.set_up()?;
         self.faults_happen()?;
+        self.sleep_until_due()?;
         self.phase(Phase::Recover, |run| {
             metadata_caught_up(&run.world).map_or(Ok(()), Err)?;
             progress::settled(&run.host).map(drop)
@@ -180,7 +182,8 @@ impl<'a> Run<'a> {
         let leader = kafka::leader(&self.world, &journal()).unwrap_or(BrokerId(1));
         let mut faults = self.plan.cluster.faults.clone();
         faults.extend(self.plan.faults.iter().flat_map(|fault| fault.of_brokers(leader, &self.world.ids())));
-        self.schedule = Schedule::new(faults, begin);
+        self.schedule = Schedule::new(faults, begin).with_computer(&self.plan.computer);
+        self.workload.judge.ledger.long_delay_ms = self.plan.long_delay_ms();
         self.schedule.start(begin);
         self.servers.schedule(begin, &self.plan.faults);
         self.begin(Phase::Work);
@@ -193,6 +196,20 @@ impl<'a> Run<'a> {
                 run.world.now() >= end && run.schedule.next_at().or(run.servers.next_at()).is_none();
             if is_over { Ok(()) } else { Err(String::new()) }
         })
+    }
+
+    /// Expects confirms at the date that the faults have left. Then the computer sleeps until all delays are nearly over.
+    fn sleep_until_due(&mut self) -> Checked {
+        let long_delay_ms = std::mem::take(&mut self.workload.judge.ledger.long_delay_ms);
+        if long_delay_ms == 0 {
+            return Ok(());
+        }
+        self.phase(Phase::Recover, |run| metadata_caught_up(&run.world).map_or(Ok(()), Err))?;
+        let ms = self.world.wall_clock().set_back().as_millis() as u64 + long_delay_ms;
+        self.workload.judge.tell(format_args!("the computer sleeps ({ms} ms)"));
+        self.world.jump_date(ms as i64);
+        self.workload.judge.ledger.wall_clock.clone_from(self.world.wall_clock());
+        Ok(())
     }
 
     /// Replaces a server at rest, and compares the two.
@@ -301,7 +318,9 @@ impl<'a> Run<'a> {
                 || intruder.producer.take(world, &what);
         }
         if !has_stepped && due.is_some() {
-            schedule.advance(world, &mut self.checker, &mut Clients(workload, host));
+            if schedule.advance(world, &mut self.checker, &mut Clients(workload, host)) {
+                workload.judge.ledger.wall_clock.clone_from(world.wall_clock());
+            }
             servers.advance(world, host, workload);
             admin.wake(world);
             intruder.act(world);
@@ -344,6 +363,13 @@ impl<'a> Run<'a> {
                 && let Some(log) = self.journal_log()
             {
                 self.checker.compacts(log);
+            }
+            // So does a sleep that outlasts `min.compaction.lag.ms`.
+            if self.plan.long_delay_ms() > 0
+                && let Some(log) = self.world.broker(id).and_then(|broker| broker.replicas().log(&journal()))
+                && log.is_cleaning()
+            {
+                self.checker.compacts(log.id());
             }
             self.checker.look_at(&self.world, id)?;
         }

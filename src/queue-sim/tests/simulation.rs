@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use tabmq_queue_sim::simulation::{Plan, run, run_and_trace, shrink};
 use tabmq_queues::mutation::{Mutation, switch_on};
+use tabmq_sim::HostBug;
 
 /// Each known bug, and an invariant that must report it.
 const KNOWN_BUGS: [(Mutation, &str); 15] = [
@@ -55,6 +56,7 @@ fn the_first_seeds_keep_all_invariants() {
         "dead: maxlen",
         "dead: rejected",
         "delivered after a delay",
+        "delivered after a sleep",
         "delivered again by a later server",
         "delivered from a Kafka topic",
         "delivered from a stream",
@@ -100,5 +102,17 @@ fn known_bugs_of_the_queue_server_are_found() {
         println!("{invariant} finds {bug:?} with seed {seed}");
         switch_on(None);
         assert_eq!(violation(seed), None, "seed {seed} fails without {bug:?}, too");
+    }
+}
+
+#[test]
+#[ignore = "runs some dozen seeds"]
+fn a_date_that_ignores_sleep_makes_delays_wrong_in_both_directions() {
+    HostBug::switch_on(Some(HostBug::DateIgnoresSleep));
+    for wrong in ["but its delay is not over", "the phase Recover ends: 0 bytes are not committed, and"] {
+        let violation = |seed| run_and_trace(&Plan::draw(seed), false).violation;
+        let seed =
+            (1..=SEEDS_MAX).find(|seed| violation(*seed).is_some_and(|found| found.what.contains(wrong)));
+        println!("seed {}: {wrong}", seed.unwrap_or_else(|| panic!("no seed has: {wrong}")));
     }
 }

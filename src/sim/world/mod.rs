@@ -1,6 +1,7 @@
 //! A cluster of real brokers in a simulated network, with simulated storage and virtual time. One seed and one event
 //! queue determine everything: the same calls in the same order give the same trace.
 
+mod computer;
 mod io;
 mod sleep;
 
@@ -22,6 +23,9 @@ use super::node::{ArmedCrash, Node};
 use super::queue::Queue;
 use super::storage::FaultyStorage;
 use super::tap::{ClientConn, Tap, Tapped, Ticket, Wire};
+use super::wall_clock::WallClock;
+
+pub use computer::HasWallClock;
 
 /// The address of all clients.
 const CLIENT_HOST: &str = "/127.0.0.1";
@@ -78,6 +82,7 @@ struct Link {
 #[derive(Clone)]
 pub struct World {
     now: Instant,
+    wall_clock: WallClock,
     rng: Rng,
     latencies: Latencies,
     /// Added to each latency.
@@ -118,6 +123,7 @@ impl World {
     pub fn new(seed: u64, now: Instant, configs: Vec<BrokerConfig>, latencies: Latencies) -> Self {
         let mut world = World {
             now,
+            wall_clock: WallClock::default(),
             rng: Rng::new(seed),
             latencies,
             latency_min: Duration::ZERO,
@@ -251,7 +257,7 @@ impl World {
         let seed = self.rng.next_u64();
         let now = self.now;
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_none()) else { return };
-        node.start(seed, now);
+        node.start(seed, now, self.wall_clock.ahead_ms());
         self.touch(id);
         self.drain(id);
         let others: Vec<BrokerId> = self.running().filter(|other| *other != id).collect();

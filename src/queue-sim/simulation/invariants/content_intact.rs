@@ -1,7 +1,6 @@
 //! A delivered message was published to that queue, has its body and properties, and is not early: its transaction was committed,
 //! and its delay is over.
 
-use tabmq_base::time::Duration;
 use tabmq_queues::{Message, Properties};
 use tabmq_sim::invariants::{Checked, Violation};
 
@@ -25,7 +24,7 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
             "it was not routed there",
         ),
         (published.fate == Fate::Uncommitted, "its transaction was not committed"),
-        (ledger.now < published.at + Duration::from_millis(published.delay_ms), "its delay is not over"),
+        (!ledger.may_be_over(published.at, published.delay_ms), "its delay is not over"),
         (seen.message.body != sent.body, "its body has changed"),
         (
             !is_record && lasting(&seen.message.properties) != lasting(&sent.properties),

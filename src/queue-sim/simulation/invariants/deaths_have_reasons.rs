@@ -1,7 +1,6 @@
 //! The reason that a dead letter states is true, as far as clients can tell. Only a queue that may refuse a message causes a nack,
 //! and it does not deliver what it has refused.
 
-use tabmq_base::time::Duration;
 use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::layout::Kind;
@@ -16,7 +15,7 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Result<Option<&'sta
     let origin = &ledger.layout.queues[at];
     let own_ttl = seen.published.message.properties.expiration.as_ref();
     let own_ttl = own_ttl.and_then(|text| std::str::from_utf8(text).ok()?.parse().ok());
-    let ttl = origin.ttl_ms.into_iter().chain(own_ttl).min().map(Duration::from_millis);
+    let ttl = origin.ttl_ms.into_iter().chain(own_ttl).min();
     let reason = seen
         .message
         .properties
@@ -27,7 +26,7 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Result<Option<&'sta
         Some("rejected") if ledger.entry(at, seen.number).is_some_and(|entry| entry.is_rejected) => {
             Ok("dead: rejected")
         }
-        Some("expired") if ttl.is_some_and(|ttl| seen.published.at + ttl <= ledger.now) => {
+        Some("expired") if ttl.is_some_and(|ttl| ledger.may_be_over(seen.published.at, ttl)) => {
             Ok("dead: expired")
         }
         Some("maxlen") if origin.max_length.is_some_and(|(_, overflow)| overflow != "reject-publish") => {

@@ -122,6 +122,7 @@ impl Judge {
             ("redelivered", redelivered),
             ("delivered again by a later server", is_after_restart),
             ("delivered after a delay", self.ledger.published[number.0].delay_ms > 0),
+            ("delivered after a sleep", self.ledger.published[number.0].delay_ms > 60_000),
             ("delivered with a large body", message.body.len() > 512 << 10),
             ("delivered from a stream", is_stream),
             ("delivered from a Kafka topic", self.ledger.layout.queues[reader.queue].has_source),

@@ -235,6 +235,7 @@ impl Link {
         let (is_red, group) =
             (one_in(rng, 2), (place == Place::Grouped).then(|| rng.below(ENDING_GROUP + 1)));
         let delay_ms = if place == Place::Work && one_in(rng, 5) { 1 + rng.below(1000) } else { 0 };
+        let delay_ms = context.judge.ledger.stretched(delay_ms);
         let repeat = if delay_ms > 0 { rng.below(3) } else { 0 };
         let texts = [number.0 as u64, group.unwrap_or(0), delay_ms, repeat].map(|number| number.to_string());
         let mut headers =
@@ -260,7 +261,8 @@ impl Link {
             is_red,
             group,
             sender: self.socket,
-            due: context.judge.ledger.now + Duration::from_millis(delay_ms),
+            at: context.judge.ledger.now,
+            delay_ms,
             copies: 1 + repeat as usize,
             transaction,
             cause,

@@ -21,8 +21,8 @@ pub(super) struct Sent {
     pub(super) is_red: bool,
     pub(super) group: Option<u64>,
     pub(super) sender: SocketId,
-    /// It is not delivered earlier.
-    pub(super) due: Instant,
+    pub(super) at: Instant,
+    pub(super) delay_ms: u64,
     /// More than one if its schedule repeats it.
     pub(super) copies: usize,
     /// The first message of its transaction.
@@ -81,7 +81,7 @@ impl Ledger {
         let seen = format!("server {} delivers STOMP's {number} of {place:?} on {:?}", server.0, to.socket);
         judge.tell(format_args!("{seen}"));
         let fail = |invariant, why: &str| Err(violation(invariant, format!("{seen}, {why}")));
-        self.check_content(to, &key, judge.ledger.now).or_else(|(invariant, why)| fail(invariant, why))?;
+        self.check_content(to, &key, judge).or_else(|(invariant, why)| fail(invariant, why))?;
         self.check_turn(to, number).or_else(|(invariant, why)| fail(invariant, why))?;
         let entry = self.entries.entry(key.clone()).or_default();
         if entry.holders.insert(server, to.socket).is_some() {
@@ -118,7 +118,7 @@ impl Ledger {
         Ok(key)
     }
 
-    fn check_content(&self, to: Holder, (place, number, id): &Key, now: Instant) -> Result<(), Broken> {
+    fn check_content(&self, to: Holder, (place, number, id): &Key, judge: &Judge) -> Result<(), Broken> {
         let sent = &self.sent[number.0];
         let was_rejected =
             || self.entries.get(&(Place::Work, *number, id.clone())).is_some_and(|it| it.is_rejected);
@@ -130,7 +130,7 @@ impl Ledger {
             Err(("deaths_have_reasons", "which nobody has rejected"))
         } else if *place != Place::Dead && !sent.places.contains(place) {
             Err(("content_intact", "which was not sent there"))
-        } else if now < sent.due {
+        } else if !judge.ledger.may_be_over(sent.at, sent.delay_ms) {
             Err(("content_intact", "before it is due"))
         } else {
             Ok(())

@@ -1,0 +1,63 @@
+//! What the computer does to a world: its date jumps, and its storage does not answer.
+
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant, Skewed};
+use tabmq_base::types::BrokerId;
+
+use super::World;
+use crate::happening::Stream;
+use crate::host_bug::HostBug;
+use crate::wall_clock::{WallClock, shifted};
+
+/// A world's wall clock.
+pub trait HasWallClock {
+    /// The clock, with its jumps so far.
+    fn wall_clock(&self) -> &WallClock;
+    /// Moves the date. As in a real host, no process is woken.
+    fn jump_date(&mut self, by_ms: i64);
+}
+
+impl HasWallClock for World {
+    fn wall_clock(&self) -> &WallClock {
+        &self.wall_clock
+    }
+
+    fn jump_date(&mut self, by_ms: i64) {
+        self.wall_clock.jump(self.now, by_ms);
+        for node in self.nodes.values_mut() {
+            if HostBug::TimeoutsFollowDate.is_on() && by_ms > 0 {
+                node.clock.set_origin(node.clock.origin_ms() + by_ms);
+            }
+            let skew = self.wall_clock.skew(self.now, node.clock.origin_ms());
+            node.broker.iter_mut().for_each(|broker| broker.set_skew(skew));
+        }
+    }
+}
+
+impl World {
+    /// The date for a broker, whose own clock a fault may have stopped or moved.
+    pub(crate) fn date_of(&self, id: BrokerId) -> Option<Instant> {
+        let clock = &self.nodes.get(&id)?.clock;
+        Some(self.wall_clock.date(shifted(clock.read(self.now), -clock.origin_ms())))
+    }
+
+    /// When a broker has last started.
+    pub(crate) fn last_start(&self) -> Instant {
+        self.nodes.values().map(|node| node.started_at).max().unwrap_or_default()
+    }
+
+    /// Lets no storage operation that a broker submits from now on complete within `time`.
+    pub(crate) fn stall_storage(&mut self, id: BrokerId, time: Duration) {
+        let end = self.stream_ends.entry(Stream::Storage(id).number()).or_default();
+        *end = (*end).max(self.now + time);
+    }
+
+    /// Restarts a broker, which gives up its pending storage operations.
+    pub(crate) fn abandon_storage_calls(&mut self, id: BrokerId, rng: Rng) {
+        self.crash_midway(id, rng);
+        if !HostBug::WritesWaitForEver.is_on() {
+            self.stream_ends.remove(&Stream::Storage(id).number());
+        }
+        self.start(id);
+    }
+}
