@@ -52,6 +52,8 @@ impl PartitionLog {
     /// beginning of a batch.
     pub fn truncate_to(&mut self, offset: Offset) -> Offset {
         self.damage.truncate_from_end(offset);
+        // The damage of a lost row may begin below the log start offset.
+        self.damage.without_rows.take_if(|_| offset <= self.log_start);
         if self.deleted || offset >= self.log_end {
             return self.log_end;
         }

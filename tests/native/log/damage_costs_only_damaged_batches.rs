@@ -202,6 +202,24 @@ fn a_damaged_row_costs_no_record() {
     }
 }
 
+#[test]
+fn a_lost_row_is_repaired_from_a_log_start_inside_its_segment() {
+    let numbers = Vec::from_iter(0..BATCHES);
+    let mut storage = filled(&numbers);
+    let rows = vec![SegmentRow { base: Offset::ZERO, bytes: Bytes::new() }];
+    storage.execute(IoOp::Rewrite { log: ID, from: END, to: END, chunks: vec![], rows, gone: vec![] });
+    let (mut log, _) = open(&mut storage, END);
+    let start = log.delete_before(Offset(4), Instant(0));
+    fetch(&mut log, &mut storage, &[]);
+    assert_eq!((start, log.damaged_from()), (Offset(4), Some(Offset::ZERO)));
+    log.truncate_to(start);
+    fetch(&mut log, &mut storage, &numbers);
+    assert_eq!((log.damaged_from(), log.log_end_offset()), (None, END));
+    let (log, reports) = open(&mut storage, END);
+    assert_eq!((log.damaged_from(), reports), (None, Vec::new()));
+    assert!((2..BATCHES).all(|number| read(&log, &storage, number) == Some(batch(number))));
+}
+
 /// Transactions of three records and a marker. Only the third is committed.
 fn with_transactions() -> (PartitionLog, MemoryStorage) {
     let (mut whole, id, epoch) = (MemoryStorage::default(), ProducerId(5), ProducerEpoch(0));
