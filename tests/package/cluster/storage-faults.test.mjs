@@ -333,9 +333,7 @@ test(
     const tabs = [await opened(await tab(browser, site)), await opened(await tab(browser, site))]
     await tabs[1].evaluate(async (url) => {
       await globalThis.tools.send('old')
-      const jobs = (globalThis.jobs = await (await import(url)).openJobs(globalThis.tools.cluster, 'work'))
-      await jobs.add('runs')
-      await new Promise((runs) => jobs.work(({ signal }) => new Promise(() => runs((globalThis.signal = signal)))))
+      globalThis.jobs = await (await import(url)).openJobs(globalThis.tools.cluster, 'work')
     }, '/sdk/jobs.js')
     const devtools = await browser.context.newCDPSession(tabs[0])
     await devtools.send('Storage.clearDataForOrigin', { origin: site.url, storageTypes: 'all' })
@@ -348,11 +346,11 @@ test(
         ['storageDeleted'],
       )
     }
-    const [reason, ...ofJobs] = await tabs[1].evaluate(async () => {
+    const [reason, ofJobs] = await tabs[1].evaluate(async () => {
       const refusal = await globalThis.jobs.add('late').catch((error) => error)
-      return [globalThis.tools.cluster.closed.reason, globalThis.signal.reason, refusal].map(({ message }) => message)
+      return [globalThis.tools.cluster.closed.reason, refusal].map(({ message }) => message)
     })
-    for (const message of ofJobs) assert.ok(message.endsWith(reason), message)
+    assert.ok(ofJobs.endsWith(reason), ofJobs)
     assert.deepEqual(await fresh.evaluate(() => globalThis.tools.offsetsUpToNew()), [0])
 
     // Without a reload, an old tab does not see the locks of the new one.

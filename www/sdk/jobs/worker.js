@@ -130,11 +130,9 @@ export class JobWorker {
 
   #loseAll() {
     this.#lost = this.#running.size
-    const { name, message } = Object(this.#link.closed.reason)
-    const why = name === 'TabmqStorageDeletedError' ? message : 'The worker has lost the job, which will run again'
     for (const attempt of this.#running.keys()) {
       attempt.tag = 0
-      attempt.abort(new DOMException(why, 'AbortError'))
+      attempt.abort(new DOMException('The worker has lost the job, which will run again', 'AbortError'))
     }
   }
 
