@@ -39,7 +39,7 @@ pub use losses::Losses;
 pub use open_transactions::{AbortedTxn, EndedTxn};
 pub use partition_log::{AppendInfo, IoOutcome, NewRecords, PartitionLog, ReadOutcome};
 pub use producer_state::{BATCHES_RETAINED, BatchMetadata, LastMarker, ProducerEntry, ProducerState};
-pub use reading::Damaged;
+pub use reading::{Damaged, without_superseded};
 pub use recovery::{CutReason, LogOpening, Opened, RecoveryReport, Rescan};
 pub use retention::{Expired, RetentionReason};
 pub use seal::{stored_batches, unsealed};

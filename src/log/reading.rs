@@ -22,6 +22,11 @@ pub struct Damaged {
     pub next: Option<Offset>,
 }
 
+/// For chunks that are kept before the log gets them: empties those whose offsets newer records have.
+pub fn without_superseded(log: &PartitionLog, chunks: &[Chunk]) -> Vec<Chunk> {
+    log.without_superseded(chunks)
+}
+
 impl PartitionLog {
     /// Makes the result of `read` from chunks that were read from storage, with the same arguments. It ends early at
     /// damage, and may be shorter if the end of the log has left memory in the meantime. Do not pass chunks that were
@@ -50,8 +55,7 @@ impl PartitionLog {
 
     /// Empties a chunk that has become readable again after newer records have got its offsets, which it would hide. Such a
     /// chunk left a hole of one offset at the end of its segment.
-    #[doc(hidden)]
-    pub fn without_superseded(&self, chunks: &[Chunk]) -> Vec<Chunk> {
+    pub(super) fn without_superseded(&self, chunks: &[Chunk]) -> Vec<Chunk> {
         let mut chunks = chunks.to_vec();
         for chunk in &mut chunks {
             let end = chunk.base.plus(1);

@@ -33,10 +33,6 @@ pub struct Read {
 /// See the file's head.
 #[expect(async_fn_in_trait, reason = "hosts have one thread")]
 pub trait Database {
-    /// The changes of a commit are split into entries of at most this size, unless a single one is larger.
-    #[doc(hidden)]
-    const ENTRY_BYTES_MAX: usize = usize::MAX;
-
     /// Writes all or nothing. After an error it is not certain which.
     async fn commit(&self, commit: &Commit) -> Result<(), IoError>;
 

@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_effects::Turn;
 use tabmq_log::io::{Chunk, IoOp, IoResult};
-use tabmq_log::{PartitionLog, ReadOutcome, stored_batches};
+use tabmq_log::{PartitionLog, ReadOutcome, stored_batches, without_superseded};
 use tabmq_protocol::batch::BatchHeader;
 
 use crate::state::replicas::{IoFor, Replicas};
@@ -98,7 +98,7 @@ impl ReadAhead {
         bytes_max: usize,
     ) {
         let Some(partition) = replicas.partitions.get(&log) else { return };
-        chunks = partition.log.without_superseded(&chunks);
+        chunks = without_superseded(&partition.log, &chunks);
         chunks.retain(|chunk| end_of(chunk) > next);
         if let Some(stream) = self.lender(log, from) {
             (stream.next, stream.chunks, stream.lent) = (next, chunks, false);

@@ -93,6 +93,18 @@ fn a_commit_to_many_logs_is_one_row_and_the_journal_stays_small() {
 }
 
 #[test]
+fn a_commit_that_is_split_into_entries_reads_back_whole() {
+    let (rows, journal) = (Rows::default(), tabmq_storage::journal::with_entries_of(1000));
+    assert_eq!(puts_of(&rows, &journal, 10, 2), 8);
+    assert!(rows.stored.borrow().chunks(ENTRIES).iter().all(|entry| entry.bytes.len() <= 1000));
+    let reads = Vec::from_iter((0..10).map(|at| Read { log: log(at), from: Offset(0), bytes_max: 1000 }));
+    for journal in [journal, Journal::default()] {
+        let found = at_once(journal.read(&rows, &reads)).unwrap();
+        assert_eq!(Vec::from_iter(found.iter().map(Vec::len)), [2; 10]);
+    }
+}
+
+#[test]
 fn the_truncations_after_a_failed_write_move_nothing_and_copy_no_bundle() {
     for is_moved in [false, true] {
         let (rows, journal) = (Rows::default(), Journal::default());

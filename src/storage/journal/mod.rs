@@ -85,11 +85,17 @@ pub enum Due {
 #[derive(Debug, Clone, Default)]
 pub struct Journal {
     limits: Limits,
+    entry_bytes_max: Option<usize>,
     state: RefCell<State>,
     /// The reads of logs that are under way in the database.
     reads: Cell<usize>,
     /// The commits in a row that have appended little.
     series: Cell<usize>,
+}
+
+/// A journal that splits the changes of a commit into entries of at most this size, unless a single one is larger.
+pub fn with_entries_of(bytes_max: usize) -> Journal {
+    Journal { entry_bytes_max: Some(bytes_max), ..Journal::default() }
 }
 
 #[derive(Debug, Clone, Default)]
@@ -249,9 +255,9 @@ impl Journal {
     }
 
     /// Commits changes of chunks as changes of rows, together with an entry.
-    async fn commit<D: Database>(
+    async fn commit(
         &self,
-        db: &D,
+        db: &impl Database,
         mut commit: Commit,
         entry: Vec<Change>,
     ) -> Result<(), IoError> {
@@ -274,8 +280,8 @@ impl Journal {
                 rows.apply(change.clone());
             }
         }
-        let (entries, next) = (entry::split(entry, D::ENTRY_BYTES_MAX), self.state.borrow().next);
-        let numbered = entries.iter().zip(next.0..);
+        let entries = entry::split(entry, self.entry_bytes_max.unwrap_or(usize::MAX));
+        let numbered = entries.iter().zip(self.state.borrow().next.0..);
         let stored: Vec<Chunk> = numbered
             .map(|(entry, number)| Chunk { base: Offset(number), bytes: entry::encode(entry) })
             .collect();

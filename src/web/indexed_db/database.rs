@@ -19,9 +19,7 @@ use super::inline::Inline;
 use super::listing::Listing;
 use super::migrations::{CHUNKS, JOURNAL, META, SEGMENTS};
 use super::reading::{Reading, RowSize, text};
-use super::rows::{
-    FILELESS_BYTES_MAX, between_logs, bytes_of, key_of, log_key, put_rows, span, store_of, value_of,
-};
+use super::rows::{between_logs, bytes_of, key_of, log_key, put_rows, span, store_of, value_of};
 use super::turns::Turns;
 use super::unreadable::Unreadable;
 
@@ -129,9 +127,6 @@ impl Stores {
 }
 
 impl Database for Stores {
-    /// A file can be lost, and an entry has the records of many logs.
-    const ENTRY_BYTES_MAX: usize = FILELESS_BYTES_MAX;
-
     async fn commit(&self, commit: &Commit) -> Result<(), IoError> {
         // Uses as few stores as possible: the others can be read meanwhile, and if a worker ends during the transaction,
         // only these are blocked.

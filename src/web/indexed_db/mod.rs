@@ -38,7 +38,7 @@ use tabmq_log::Opened;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_storage::change::{Change, NONE};
 use tabmq_storage::database::{Commit, Database, Read};
-use tabmq_storage::journal::{Due, ENTRIES, Journal};
+use tabmq_storage::journal::{Due, ENTRIES, Journal, with_entries_of};
 use tabmq_storage::space::{Remedy, Space};
 use tabmq_storage::{Inventory, Storage};
 
@@ -113,7 +113,8 @@ impl IndexedDb {
         Ok(IndexedDb {
             name: name.to_owned(),
             stores: Stores::new(Connection::open(name).await?),
-            journal: Journal::default(),
+            // A file can be lost, and an entry has the records of many logs.
+            journal: with_entries_of(rows::FILELESS_BYTES_MAX),
             poisoned: RefCell::default(),
             reserve: None,
             space: Cell::default(),

@@ -7,7 +7,7 @@
 //!
 //! After any other error a value is *suspect*, and its reads fail. It is lost once they have failed for `PATIENCE_MS`,
 //! provided that the browser can store and read another large value. An entry of the write-ahead log stays suspect, because a
-//! damaged one is deleted. Few entries have a file: see `ENTRY_BYTES_MAX`.
+//! damaged one is deleted. Few entries have a file: see `FILELESS_BYTES_MAX`.
 
 use std::cell::{Cell, RefCell};
 
