@@ -135,7 +135,8 @@ pub(super) struct Cleaning {
     dirty_from: Offset,
     /// Where the second one begins.
     from: Offset,
-    follows_damage: bool,
+    /// And markers.
+    keeps_tombstones: bool,
     bytes_before: u64,
     bytes_after: u64,
     records_removed: u64,
@@ -148,6 +149,13 @@ pub(super) struct Rewritten {
     segment: Segment,
     /// The segment that was merged into it.
     merged: Option<Offset>,
+}
+
+/// Lets the cleaning that is under way keep all tombstones and markers.
+pub fn keep_tombstones(log: &mut PartitionLog) {
+    if let Some(cleaning) = &mut log.cleaning {
+        cleaning.keeps_tombstones = true;
+    }
 }
 
 impl PartitionLog {
@@ -271,7 +279,7 @@ impl PartitionLog {
             dense,
             dirty_from: at,
             from,
-            follows_damage: from > self.first_base(),
+            keeps_tombstones: from > self.first_base(),
             bytes_before: 0,
             bytes_after: 0,
             records_removed: 0,
@@ -649,13 +657,13 @@ impl Cleaning {
             now: self.now.as_timestamp(),
             retention_ms: i64::try_from(self.rules.delete_retention.as_millis()).unwrap_or(i64::MAX),
             // A quick cleaning may leave the record that a tombstone deletes.
-            below: if self.is_quick() || self.follows_damage { Offset::ZERO } else { self.to },
+            below: if self.is_quick() || self.keeps_tombstones { Offset::ZERO } else { self.to },
         };
         let producer = header.producer_id.filter(|_| header.is_transactional());
         if let Some(id) = producer
             && TxnMarker::read(header, bytes).is_some()
         {
-            let has_records = self.kept_of.remove(&id) || is_last || self.follows_damage;
+            let has_records = self.kept_of.remove(&id) || is_last || self.keeps_tombstones;
             return compact_marker(bytes, tombstones, has_records);
         }
         let aborted = self.is_aborted(header);

@@ -29,6 +29,7 @@ pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     let budget = keys_budget(&replicas.config);
     let Some(partition) = replicas.partitions.get_mut(&log) else { return };
     partition.cleaning.begin(turn.date(), &mut partition.log, partition.high_watermark, budget, dirt);
+    partition.keep_tombstones_for_absent_replicas();
     partition.cleaning.tell(&partition.tp, &mut partition.log, turn.fx);
     replicas.ios.submit_log(turn, partition);
 }

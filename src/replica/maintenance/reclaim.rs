@@ -92,6 +92,7 @@ pub(crate) fn check(replicas: &mut Replicas, turn: &mut Turn<'_>) {
         shortage.round =
             Some(Round { how, began_at: turn.now, high_watermark, first_dirty, bytes, has_finished });
         partition.cleaning.follow(log);
+        partition.keep_tombstones_for_absent_replicas();
     }
     replicas.ios.submit_log(turn, partition);
     replicas.reclaim.shortage = Some(shortage);

@@ -13,7 +13,7 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, TopicPartition};
 use tabmq_effects::Effects;
 use tabmq_log::io::Claim;
-use tabmq_log::{AppendError, AppendInfo, NewRecords, PartitionLog};
+use tabmq_log::{AppendError, AppendInfo, NewRecords, PartitionLog, keep_tombstones};
 use tabmq_protocol::ErrorCode;
 
 use super::cleaning::Cleaning;
@@ -185,6 +185,14 @@ impl Partition {
     /// Aborts the cleaning if the topic's configs don't call for it.
     pub(crate) fn reconsider_cleaning(&mut self, fx: &mut Effects) {
         self.cleaning.reconsider(&self.tp, &mut self.log, &self.config, fx);
+    }
+
+    /// Call this when a cleaning has begun. A replica that is out of sync may have a record, but not yet its tombstone. If that
+    /// expired here, the record would return when the replica leads. Kafka allows that, but here one sleep outlasts the retention.
+    pub(crate) fn keep_tombstones_for_absent_replicas(&mut self) {
+        if self.isr.len() < self.replicas.len() {
+            keep_tombstones(&mut self.log);
+        }
     }
 
     /// The news for the coordinator when this broker stops leading a partition of an internal topic.

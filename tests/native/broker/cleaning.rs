@@ -490,6 +490,42 @@ fn a_tombstone_deletes_its_key_and_is_deleted_after_delete_retention_ms() {
 }
 
 #[test]
+fn a_tombstone_stays_until_a_replica_that_was_away_has_it() {
+    let configs = [
+        ("cleanup.policy", "compact"),
+        ("segment.bytes", "2000"),
+        ("min.cleanable.dirty.ratio", "0.01"),
+        ("delete.retention.ms", "1000"),
+    ];
+    let mut bench = cluster(1, &configs);
+    let clean_twice = |bench: &mut Bench| {
+        for _ in 0..2 {
+            for _ in 0..3 {
+                assert_eq!(produce(bench, &[(Some("other"), Some(&"x".repeat(1000)))]), 0);
+            }
+            bench.world.run_for(Duration::from_secs(5));
+        }
+    };
+    let of_key = |bench: &mut Bench| {
+        let records = records_from(bench, 0).unwrap().into_iter();
+        Vec::from_iter(records.filter(|it| it.key.as_deref() == Some(b"key")).map(|it| it.value))
+    };
+    assert_eq!(produce(&mut bench, &[(Some("key"), Some("deleted"))]), 0);
+    let leader = bench.leader(TOPIC, 0);
+    let away = bench.world.ids().into_iter().find(|id| *id != leader).unwrap();
+    bench.world.crash(away);
+    bench.settled(TOPIC, 1, 2);
+    assert_eq!(produce(&mut bench, &[(Some("key"), None)]), 0);
+    clean_twice(&mut bench);
+    assert_eq!(of_key(&mut bench), [None]);
+
+    bench.world.start(away);
+    bench.settled(TOPIC, 1, 3);
+    clean_twice(&mut bench);
+    assert_eq!(of_key(&mut bench), []);
+}
+
+#[test]
 fn young_records_are_not_compacted_and_old_ones_are_whatever_the_dirty_ratio() {
     let configs = [
         ("cleanup.policy", "compact"),
