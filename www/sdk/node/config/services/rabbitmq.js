@@ -66,7 +66,10 @@ export function rabbitmqService(service, context) {
   const settings = rabbitmqSettings(service)
   const doubts = loginDoubts(service, settings)
   // Beside the plugin's key alone, older releases of RabbitMQ create their default user, and programs rely on it.
-  const isOfPlugin = [...settings.keys()].filter((key) => LOADS.test(key)).join() === OF_PLUGIN
+  // That is done only for guest, whom a later start with --host can still keep out.
+  const isOfPlugin =
+    [...settings.keys()].filter((key) => LOADS.test(key)).join() === OF_PLUGIN &&
+    (settings.get('default_user') || 'guest') === 'guest'
   const keepsUser = isOfPlugin && !context.isExposed
   const mounted = definitionPaths(service, settings).flatMap((path) => {
     const text = files.read(path, DEFINITIONS_BYTES_MAX)
