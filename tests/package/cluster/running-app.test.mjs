@@ -131,6 +131,17 @@ test('a reset waits for a restore, and a snapshot during either fails', async (t
   assert.equal((await Promise.all(snapshots)).length, 3)
 })
 
+test('a reset ends the fault that holds up a restore, and does nothing if it is aborted meanwhile', async (t) => {
+  const cluster = await open(t, ALONE)
+  const [file, given] = [await seed(cluster), new AbortController()]
+  await cluster.pause(1)
+  const restored = cluster.restore(file, { reset: true })
+  const reset = assert.rejects(cluster.reset({ signal: given.signal }), { name: 'AbortError' })
+  given.abort()
+  await Promise.all([restored, reset])
+  await assert.rejects(cluster.restore(file), { why: 'topicsExist' })
+})
+
 test('a restore with too few brokers for its groups keeps the data', async (t) => {
   const cluster = await open(t, { config: { 'default.replication.factor': 3, 'min.insync.replicas': 3 } })
   const file = await seed(cluster, 'billing')

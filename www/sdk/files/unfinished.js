@@ -46,6 +46,10 @@ export class UnfinishedRestores {
     this.#isShared = isShared
   }
 
+  get #lock() {
+    return `tabmq/${this.#cluster.name}/restore`
+  }
+
   get #isMarked() {
     return this.#cluster.model.topics.has(RESTORE_TOPIC)
   }
@@ -91,7 +95,12 @@ export class UnfinishedRestores {
     const abort = () => own.abort(signal?.reason)
     signal?.addEventListener('abort', abort)
     this.#snapshots.add(own)
-    return snapshot(own.signal).finally(() => {
+    const run = () => snapshot(own.signal)
+    // The lock lets the resets and restores of all tabs wait.
+    const saving = this.#isShared
+      ? navigator.locks.request(this.#lock, { mode: 'shared', ifAvailable: true }, run)
+      : run()
+    return saving.finally(() => {
       signal?.removeEventListener('abort', abort)
       this.#snapshots.delete(own)
     })
@@ -134,7 +143,7 @@ export class UnfinishedRestores {
 
   /** @template T @param {() => Promise<T>} work @returns {Promise<T>} */
   #inTurn(work, signal = this.#cluster.closed) {
-    if (this.#isShared) return navigator.locks.request(`tabmq/${this.#cluster.name}/restore`, { signal }, work)
+    if (this.#isShared) return navigator.locks.request(this.#lock, { signal }, work)
     const turn = this.#last.then(work)
     this.#last = turn.then(
       () => {},

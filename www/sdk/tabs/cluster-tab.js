@@ -504,21 +504,33 @@ export class ClusterTab {
   /** Makes the cluster as it was at its start. @type {Api['reset']} */
   async reset(options = {}) {
     this.closed.throwIfAborted()
-    const reset = () => this.#resetWith({ fill: async () => {} })
-    await changing(options, () => this.#unfinished.alone(reset, { resets: true }))
+    const reset = async () => {
+      options?.signal?.throwIfAborted()
+      await this.#resetWith({ fill: async () => {} })
+    }
+    await changing(options, () => {
+      // A fault may hold up the restore that this reset waits for.
+      this.#endFaults()
+      for (const { id, state } of this.model.brokers.values()) if (state === 'running') this.resume(id).catch(() => {})
+      return this.#unfinished.alone(reset, { resets: true })
+    })
     this.#hasJustReset = true
     nextTask(() => (this.#hasJustReset = false))
+  }
+
+  #endFaults() {
+    this.clearFaults()
+    for (const [link, { cut, delayMs, lossRatio }] of [...this.model.links]) {
+      const [from, to] = link.split('>').map(Number)
+      if (cut || delayMs || lossRatio) this.setLink(from, to)
+    }
   }
 
   /** @template T @param {import('../files/restore.js').Refill<T>} refill */
   async #resetWith(refill) {
     const resume = (/** @type {number} */ id) => this.resume(id)
     this.#reset ??= new Reset(this.#clientEnd, this.model, resume, this.#holdQueues, this.#holdClients)
-    this.clearFaults()
-    for (const [link, { cut, delayMs, lossRatio }] of [...this.model.links]) {
-      const [from, to] = link.split('>').map(Number)
-      if (cut || delayMs || lossRatio) this.setLink(from, to)
-    }
+    this.#endFaults()
     const fill = async () => {
       this.#wasReset = true
       await this.#ownership.command('resetUsers')
