@@ -85,7 +85,7 @@ export function encoderOf(part, topic, values, properties) {
       encode(json, note, origin, header, type) {
         const isWritten = found.type === 'PROTOBUF' && type !== undefined && !origin?.schemaHash
         const named = message ?? (isWritten ? messageNamed(found, String(type)) : undefined)
-        if (isWritten && !named) note(`its ${part}Type is ignored, because the schema has no such message`)
+        if (isWritten && !named) note(`its ${part}Type is ignored, because it does not name one message of the schema`)
         const bytes = copyOf(found, json, origin ?? {}, { header, message: named })
         if (origin && !isFrom(found, origin))
           note(`its ${part} is converted to schema ${found.id}, though it may have had another or none`)
