@@ -76,10 +76,14 @@ export class UnfinishedRestores {
    * @param {{ signal?: AbortSignal, resets: boolean }} how `resets`: it deletes what is left over by itself
    */
   alone(restore, { signal, resets }) {
+    const abortSnapshots = () => this.#snapshots.forEach((snapshot) => snapshot.abort(disturbed()))
+    // One of them may hold the lock.
+    if (!signal?.aborted) abortSnapshots()
     return this.#inTurn(async () => {
+      signal?.throwIfAborted()
       if (this.#isMarked && !resets) await this.#undo(false)
       this.#isRunning = true
-      for (const snapshot of this.#snapshots) snapshot.abort(disturbed())
+      abortSnapshots()
       return restore().finally(() => (this.#isRunning = false))
     }, signal)
   }
@@ -96,9 +100,9 @@ export class UnfinishedRestores {
     signal?.addEventListener('abort', abort)
     this.#snapshots.add(own)
     const run = () => snapshot(own.signal)
-    // The lock lets the resets and restores of all tabs wait.
+    // It takes turns with the resets and restores of other tabs.
     const saving = this.#isShared
-      ? navigator.locks.request(this.#lock, { mode: 'shared', ifAvailable: true }, run)
+      ? navigator.locks.request(this.#lock, { mode: 'shared', signal: own.signal }, run)
       : run()
     return saving.finally(() => {
       signal?.removeEventListener('abort', abort)

@@ -504,15 +504,12 @@ export class ClusterTab {
   /** Makes the cluster as it was at its start. @type {Api['reset']} */
   async reset(options = {}) {
     this.closed.throwIfAborted()
-    const reset = async () => {
-      options?.signal?.throwIfAborted()
-      await this.#resetWith({ fill: async () => {} })
-    }
+    const reset = () => this.#resetWith({ fill: async () => {} })
     await changing(options, () => {
       // A fault may hold up the restore that this reset waits for.
       this.#endFaults()
       for (const { id, state } of this.model.brokers.values()) if (state === 'running') this.resume(id).catch(() => {})
-      return this.#unfinished.alone(reset, { resets: true })
+      return this.#unfinished.alone(reset, { signal: options?.signal, resets: true })
     })
     this.#hasJustReset = true
     nextTask(() => (this.#hasJustReset = false))
