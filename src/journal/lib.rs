@@ -1,6 +1,7 @@
 //! The format of the topic `__queues`. The queue server is in one wasm file, and snapshots, salvage and migration are in the other.
 
 pub mod codec;
+pub mod jobs;
 pub mod record;
 pub mod streams;
 mod value;

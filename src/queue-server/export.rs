@@ -24,6 +24,7 @@ const IS_PERSISTENT: u8 = 1;
 const HAS_MORE_KEYS: u8 = 2;
 const HAS_OTHER_USER: u8 = 4;
 const HAS_OPENWIRE_BODY: u8 = 8;
+const LACKS_JOB_FILES: u8 = 16;
 /// RabbitMQ's limit: ten years.
 const EXPIRATION_MS_MAX: u64 = 315_360_000_000;
 
@@ -90,6 +91,7 @@ pub fn pack_records(batch: &Bytes, user: Option<&str>) -> Result<Vec<u8>, String
 fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, delay_ms: Option<u64>, user: Option<&str>) {
     let body = fields::text(&message, fields::BODY);
     let has_openwire_body = body.is_some_and(|kind| matches!(&kind[..], b"map" | b"stream" | b"object"));
+    let lacks_job_files = fields::text(&message, fields::JOB_FILES).is_some();
     let properties = &mut message.properties;
     let mut has_more_keys = false;
     for (name, value) in properties.headers.iter_mut().flat_map(|headers| &mut headers.0) {
@@ -106,6 +108,7 @@ fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, delay_ms: Option<
         (HAS_MORE_KEYS, has_more_keys),
         (HAS_OTHER_USER, other_user.is_some()),
         (HAS_OPENWIRE_BODY, has_openwire_body),
+        (LACKS_JOB_FILES, lacks_job_files),
     ];
     if let Some(id) = other_user {
         properties.headers.get_or_insert_default().set("x-original-user-id", Value::Text(id));

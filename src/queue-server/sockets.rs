@@ -219,13 +219,20 @@ impl Sockets {
     /// True if the queues may have new outputs.
     pub fn serve_jobs(&mut self, now: Instant, is_blocked: bool, is_full: bool, queues: &mut Queues) -> bool {
         let (mut all, mut has_worked) = (std::mem::take(&mut self.jobs), false);
+        let mut news = Vec::new();
         all.retain(|&connection| {
             let Some((Socket { protocol: Protocol::Jobs(jobs), .. }, _)) = self.touch(connection) else {
                 return false;
             };
             has_worked |= jobs.serve(now, is_blocked, is_full, queues);
+            news.extend(jobs.take_notices());
             true
         });
+        for connection in all.iter().filter(|_| !news.is_empty()) {
+            if let Some((Socket { protocol: Protocol::Jobs(jobs), .. }, _)) = self.touch(*connection) {
+                news.iter().for_each(|(name, notices)| jobs.tell(name, notices, queues));
+            }
+        }
         self.jobs = all;
         has_worked
     }

@@ -50,7 +50,8 @@ mod warnings;
 
 pub use access::{Permission, PortUsers, User};
 pub use calls::jms::separation::JmsSeparation;
-pub use calls::jobs::{Commit, JobQueue};
+pub use calls::job_list::JobRow;
+pub use calls::jobs::{Commit, JobQueue, NewJob};
 pub use calls::separation::Separation;
 pub use error::{Error, ErrorKind};
 pub use event::{DeathReason, DropReason, Event};

@@ -1,6 +1,6 @@
 //! Connections, their sessions, and consumers.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use tabmq_base::time::Instant;
@@ -168,6 +168,10 @@ pub(crate) struct Session {
     pub credit: Option<i64>,
     /// True for `tabmq/jobs`: its acks have no deadline, and its redeliveries are counted in the journal.
     pub runs_jobs: bool,
+    /// True while its worker is silent. It gets no jobs then, because its tab may be paused.
+    pub is_silent: bool,
+    /// What its worker has reported, by delivery. It may have some that are settled.
+    pub progress: BTreeMap<u64, String>,
     pub unconfirmed: u64,
     pub outputs: VecDeque<Pending>,
     pub output_bytes: u64,
@@ -209,6 +213,8 @@ impl Session {
             prefetch: 0,
             credit: None,
             runs_jobs: false,
+            is_silent: false,
+            progress: BTreeMap::new(),
             unconfirmed: 0,
             outputs: VecDeque::new(),
             output_bytes: 0,
@@ -255,7 +261,8 @@ impl Session {
     /// True if its shared prefetch or its credit allows no more.
     pub fn is_full(&self) -> bool {
         let spare = i64::from(mutated(Mutation::PrefetchOffByOne));
-        self.prefetch > 0 && self.limited >= self.prefetch
+        self.is_silent
+            || self.prefetch > 0 && self.limited >= self.prefetch
             || self.credit.is_some_and(|credit| credit + spare <= 0)
     }
 

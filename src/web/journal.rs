@@ -20,6 +20,40 @@ fn bytes(bytes: &[u8]) -> JsValue {
     Uint8Array::from(bytes).into()
 }
 
+/// The jobs of a journal whose files are outside it.
+#[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
+#[cfg_attr(not(feature = "app"), wasm_bindgen)]
+#[derive(Default)]
+pub struct JobsWithFiles(tabmq_files::journal::JobsWithFiles);
+
+#[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
+#[cfg_attr(not(feature = "app"), wasm_bindgen)]
+impl JobsWithFiles {
+    /// It has none yet.
+    #[wasm_bindgen(constructor)]
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Takes the journal's next batches.
+    pub fn read(&mut self, batches: Vec<u8>) {
+        self.0.read(&Bytes::from(batches));
+    }
+
+    /// `{ message, token }` of each job.
+    pub fn all(&self) -> Array {
+        let job =
+            |(id, token): (u64, &str)| object(&[("message", (id as f64).into()), ("token", token.into())]);
+        self.0.all().map(job).collect()
+    }
+
+    /// `{ key, value }` of the records that give a message its files.
+    pub fn records(&self, message: f64, files: &[u8]) -> Array {
+        let records = self.0.records(message as u64, files).into_iter().flatten();
+        records.map(|(key, value)| object(&[("key", bytes(&key)), ("value", bytes(&value))])).collect()
+    }
+}
+
 /// The state of a journal.
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
@@ -49,7 +83,7 @@ impl JournalIndex {
         self.0.gaps as f64
     }
 
-    /// `{ lastId, isUnused, isNewer, hasHoles, hasOnlyDefaults, markers: [{ name, isValid }] }`.
+    /// `{ lastId, isUnused, isNewer, hasHoles, hasOnlyDefaults, jobsWithFiles, markers: [{ name, isValid }] }`.
     pub fn status(&self) -> JsValue {
         let marker = |(name, is_valid): (&String, &bool)| {
             object(&[("name", name.into()), ("isValid", (*is_valid).into())])
@@ -60,6 +94,7 @@ impl JournalIndex {
             ("isNewer", self.0.is_newer.into()),
             ("hasHoles", self.0.has_holes.into()),
             ("hasOnlyDefaults", self.0.has_only_defaults().into()),
+            ("jobsWithFiles", (self.0.jobs_with_files.len() as f64).into()),
             ("markers", Array::from_iter(self.0.markers.iter().map(marker)).into()),
         ])
     }

@@ -35,9 +35,11 @@ export const { CHROMIUM, HEADLESS_SHELL, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MI
  * /dist-test/. All have the same origin, as in an app that has copied dist/sdk/ into its site.
  * @param {TestContext} t
  * @param {Record<string, string | string[]>} [mounts] more of them: URL prefix to folder
+ * @param {() => Record<string, string>} [headers] in place of the CSP
  */
-export async function startSite(t, mounts = {}) {
+export async function startSite(t, mounts = {}, headers = undefined) {
   const site = await serve({
+    headers,
     mounts: {
       '/': fromRoot('dist'),
       '/pages/': fromRoot('tests/support/pages'),

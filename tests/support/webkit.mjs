@@ -10,9 +10,11 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { MINIBROWSER, WEBKIT_DRIVER, defer, until } from './browser.mjs'
+import { json } from 'node:stream/consumers'
+import { MINIBROWSER, WEBKIT_DRIVER, defer, startSite, until } from './browser.mjs'
 import { end, openSession } from './webdriver.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
@@ -34,12 +36,8 @@ async function startXvfb() {
   return { process: xvfb, display: `:${number}` }
 }
 
-/**
- * A WebKit window, ended when the test ends. Its profile is new each time and stays across reloads.
- * @param {TestContext} t
- * @param {{ scriptTimeoutMs?: number }} [settings] how long executeAsync may take
- */
-export async function openWebKit(t, { scriptTimeoutMs = 60_000 } = {}) {
+/** The variables for a display and a new profile; undefined if the test is skipped. @param {TestContext} t */
+async function prepare(t) {
   if (process.platform !== 'linux') {
     // scripts/test.sh allows this skip in CI by its last three words.
     t.skip('WebKit is driven through WebKitGTK, which is on Linux only')
@@ -51,20 +49,60 @@ export async function openWebKit(t, { scriptTimeoutMs = 60_000 } = {}) {
   defer(t, () => rm(home, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 }))
   const { process: xvfb, display } = await startXvfb()
   defer(t, () => end(xvfb))
+  return {
+    ...process.env,
+    DISPLAY: display,
+    // MiniBrowser keeps its profile in these; the user's own stays untouched.
+    HOME: home,
+    XDG_CACHE_HOME: join(home, 'cache'),
+    XDG_DATA_HOME: join(home, 'data'),
+    XDG_RUNTIME_DIR: home,
+  }
+}
 
+/**
+ * A WebKit window without WebDriver, whose windows are private ones and store no Blobs. Its page asks the test for code.
+ * @param {TestContext} t
+ */
+export async function openOrdinaryWebKit(t) {
+  const env = await prepare(t)
+  if (!env) return undefined
+  const site = await startSite(t, {}, () => ({}))
+  const server = createServer().listen(0, '127.0.0.1')
+  defer(t, () => server.close().closeAllConnections())
+  await once(server, 'listening')
+  /** @type {import('node:http').ServerResponse} */ let asking
+  const nextAnswer = async () => {
+    const [request, response] = await once(server, 'request')
+    asking = response.setHeader('access-control-allow-origin', '*')
+    const { value, error } = Object(await json(request))
+    assert.equal(error, undefined)
+    return value
+  }
+  const browser = spawn(MINIBROWSER, [`${site.url}/pages/polling.html?${Object(server.address()).port}`], {
+    env,
+    stdio: 'ignore',
+  })
+  defer(t, () => end(browser))
+  await nextAnswer()
+  /** @param {string} code */
+  const evaluate = (code) => (asking.end(code), nextAnswer())
+  return { evaluate, reload: () => evaluate('new Promise(() => location.reload())') }
+}
+
+/**
+ * A WebKit window, ended when the test ends. Its profile is new each time and stays across reloads.
+ * @param {TestContext} t
+ * @param {{ scriptTimeoutMs?: number }} [settings] how long executeAsync may take
+ */
+export async function openWebKit(t, { scriptTimeoutMs = 60_000 } = {}) {
+  const env = await prepare(t)
+  if (!env) return undefined
   const session = await openSession(t, {
     name: 'WebKit',
     driver: WEBKIT_DRIVER,
     args: (port) => [`--port=${port}`, '--host=127.0.0.1'],
-    env: {
-      ...process.env,
-      DISPLAY: display,
-      // MiniBrowser keeps its profile in these; the user's own stays untouched.
-      HOME: home,
-      XDG_CACHE_HOME: join(home, 'cache'),
-      XDG_DATA_HOME: join(home, 'data'),
-      XDG_RUNTIME_DIR: home,
-    },
+    env,
     capabilities: { 'webkitgtk:browserOptions': { binary: MINIBROWSER, args: ['--automation'] } },
     scriptTimeoutMs,
   })

@@ -9,12 +9,12 @@ import type { Cluster, clientOf } from './index.js'
  * Opens the jobs of this name, and the cluster's queue server if necessary. See docs/browser/jobs.md.
  * @param source a cluster, its queues, or in a worker, the result of `clientOf`
  * @param name 1 to 60 letters, digits, dots, colons, dashes or underscores
- * @param defaults for each `add`
+ * @param options also the defaults for each `add`
  */
 export function openJobs<Data = unknown>(
   source: Cluster | Queues<StandbyState> | Awaited<ReturnType<typeof clientOf>>,
   name: string,
-  defaults?: JobOptions,
+  options?: OpenJobsOptions,
 ): Promise<Jobs<Data>>
 
 export interface JobOptions {
@@ -28,30 +28,90 @@ export interface JobOptions {
   maxInterruptions?: number
 }
 
+export interface OpenJobsOptions extends JobOptions {
+  /** Asks the browser not to clear the site's storage by itself. Firefox asks the user. Default: true. */
+  persist?: boolean
+  /** Closes these jobs and their workers. */
+  signal?: AbortSignal
+}
+
+export interface AddOptions extends JobOptions {
+  /** 1 to 1000 characters. While a job with this id exists, in any state, `add` changes nothing. Default: a random one. */
+  id?: string
+}
+
 export interface WorkOptions {
   /** The most jobs that this worker runs at the same time: 1 to 10000. Default: 1. */
   concurrency?: number
-  /** An attempt fails after this many ms, up to a day. Default: no limit. */
+  /**
+   * An attempt fails after this many ms, up to a day. A handler that ignores its signal counts as running for up to
+   * 10 more seconds. Default: no limit.
+   */
   timeout?: number
   /** Takes no jobs while the browser is offline. A failure during that time costs no attempt. Default: false. */
   waitWhileOffline?: boolean
+  /**
+   * Judges the handler's result by the rules in docs/browser/outbox.md. A redirect or a page of HTML then fails the
+   * attempt, and most 4xx fail the job at once. Default: false.
+   */
+  strictResponses?: boolean
+  /** Closes the worker. */
+  signal?: AbortSignal
 }
 
 export interface Job<Data = unknown> {
-  /** The same in each attempt, and unique among all users. A server can recognize repetitions by it. */
+  /** The same in each attempt. Unless you have chosen it, it is unique among all users. A server can recognize repetitions by it. */
   readonly id: string
   readonly data: Data
   /** Counts from 1. */
   readonly attempt: number
-  /** Aborted when the worker loses the job, or after its `timeout`. */
+  /** Aborted when the job is cancelled, when the worker loses it, or after its `timeout`. */
   readonly signal: AbortSignal
+  /** Reports a number from 0 to 1 to all open tabs. It is not stored. */
+  readonly progress: (progress: number) => void
+}
+
+export interface ListOptions {
+  /** Default: all states. */
+  state?: keyof JobCounts
+  /** Default: no limit. */
+  limit?: number
+}
+
+export interface ListedJob<Data = unknown> {
+  id: string
+  state: keyof JobCounts
+  /** As in {@link FailedJob}. */
+  data: Data
+  /** How many attempts have failed. */
+  attempts: number
+  /** What the running handler has reported, or 0. */
+  progress: number
+  /** That of the last failed attempt. */
+  error?: Error
+}
+
+/** A store for React's `useSyncExternalStore` and for Svelte. It is loaded only while it has listeners. */
+export interface JobList<Data = unknown> {
+  /** The last known jobs, and none before the first load. Unchanged jobs, and their data, stay the same objects. */
+  readonly getSnapshot: () => readonly ListedJob<Data>[]
+  /** Calls the listener now, and soon after each change. Returns a function that removes it. */
+  readonly subscribe: (listener: (jobs: readonly ListedJob<Data>[]) => void) => () => void
+}
+
+export interface JobDone {
+  id: string
+  /** What the handler has returned, as JSON of up to 1 MiB. Undefined for an HTTP response. */
+  result: unknown
+  /** Why the result is missing, if it is too large or no JSON. The job is done all the same. */
+  error?: Error
 }
 
 export interface FailedJob<Data = unknown> {
   id: string
-  /** If another client has published a message that is no job, its bytes. */
+  /** A file that the browser has lost may be empty. Of a message that is no job, these are its bytes. */
   data: Data
-  /** Has the `name`, `message` and `stack` of the last error, each cut to 4000 characters. */
+  /** Has the `name`, `message` and `stack` of the last error, each cut to 4000 characters, and a copy of its `cause`. */
   error: Error
   attempts: number
 }
@@ -78,20 +138,32 @@ export interface Jobs<Data = unknown> extends AsyncDisposable {
   readonly name: string
   /**
    * Resolves with the job's id when it is stored.
-   * @param data JSON, which may contain Blobs, Files, ArrayBuffers and typed arrays: up to 16 MiB and 100 levels
+   * @param data JSON, which may contain Blobs, Files, ArrayBuffers and typed arrays: up to 16 MiB and 100 levels.
+   *   On IndexedDB, its Blobs and Files may have 1 GiB besides
    */
-  add(data: Data, options?: JobOptions): Promise<string>
+  add(data: Data, options?: AddOptions): Promise<string>
   /**
    * Starts a worker. An attempt fails if the handler throws, or returns a `Response` with an error status. After a
    * `RejectError`, the job has failed at once.
    */
   work(handler: (job: Job<Data>) => unknown, options?: WorkOptions): JobWorker
+  /** The jobs of all tabs, oldest first. On IndexedDB, their files are not read until you use them. */
+  list(options?: ListOptions): Promise<ListedJob<Data>[]>
+  /** The same as a store, which follows all changes. */
+  watch(options?: ListOptions): JobList<Data>
+  /** Hears of the jobs of all tabs, while this tab is connected. Returns a function that removes the listener. */
+  on(name: 'done', listener: (event: JobDone) => void): () => void
+  on(name: 'progress', listener: (event: { id: string; progress: number }) => void): () => void
   /** The failed jobs, in the order in which they failed. Without a `limit`, it loads all. */
   failed(options?: { limit?: number }): Promise<FailedJob<Data>[]>
   /** Gives a failed job all its attempts again. False if there is no such failed job. */
   retry(id: string): Promise<boolean>
   /** Deletes a waiting, delayed or failed job. False if it is running, done or unknown. */
   remove(id: string): Promise<boolean>
+  /** Deletes a job in any state, and aborts its signal if it is running. False if it was gone already. */
+  cancel(id: string): Promise<boolean>
+  /** Cancels all jobs. */
+  clear(): Promise<void>
   /** Of all tabs. */
   counts(): Promise<JobCounts>
   /** The last known counts. It is the same object until they change. */

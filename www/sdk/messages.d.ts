@@ -132,19 +132,25 @@ export interface JobsLink {
   obstacle(): string
   /** Grows when a reset or restore deletes all jobs. */
   resets?(): number
+  /** The cluster's name, if it is on IndexedDB. */
+  storedAs?: string
+  /** True if `closed` was aborted because the cluster's data is gone. */
+  isDeleted?(): boolean
   restored(plain: object): Error
 }
 
 /** From the page to the worker that it has lent a client. */
 export type FromLender =
   /** Precedes `hello`, which a shared worker or a service worker can't receive because of its module. */
-  | { type: 'details'; version: number; servers: string[]; wasmUrl?: string }
+  | { type: 'details'; version: number; servers: string[]; wasmUrl?: string; storedAs?: string }
   | { type: 'hello'; version: number; module: WebAssembly.Module; servers: string[] }
   /** The connection was refused, or its broker is gone. */
   | { type: 'closed'; id: number }
   /** As in `ClusterEnd`, at each change. */
   | { type: 'storageProblem'; text?: string }
+  /** A reset or restore has deleted all jobs. */
+  | { type: 'reset' }
   /** A group has begun to rebalance. */
   | { type: 'rebalancing'; group: string }
   /** The cluster was closed in the page's tab, or the page has called `end`. */
-  | { type: 'over'; reason?: string; coded?: import('./events.js').Coded }
+  | { type: 'over'; isDeleted?: boolean; reason?: string; coded?: import('./events.js').Coded }

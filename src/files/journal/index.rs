@@ -1,7 +1,7 @@
 //! The state of a journal, which is the latest value of each key. Two journals with the same state have the same queues.
 //! Of a message it keeps only checksums.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::{Buf, Bytes};
 use tabmq_journal::record::{self, CONTENT, ENTRY};
@@ -11,6 +11,7 @@ use tabmq_protocol::marker::is_filler;
 use tabmq_protocol::records::{Record, decode_records};
 
 use super::definitions::{self, Queue};
+use super::job_files::files_of;
 use super::marker::{FENCE_KEY, Marker};
 use crate::positions::QueuePosition;
 
@@ -44,6 +45,8 @@ pub struct Index {
     pub has_holes: bool,
     /// The sources of the migrations under way. With false if a server has written between the migration's check and its marker.
     pub markers: BTreeMap<String, bool>,
+    /// The messages of the jobs whose files are outside the journal.
+    pub jobs_with_files: BTreeSet<u64>,
     /// The offset after the last record that is neither a fence nor a marker.
     changed_to: i64,
     definitions: BTreeMap<Bytes, Bytes>,
@@ -93,6 +96,12 @@ impl Index {
         self.is_unused = false;
         if key != FENCE_KEY {
             self.changed_to = offset.0 + 1;
+        }
+        if let Some((PIECE, message)) = message_key(&key) {
+            match value.as_ref().and_then(files_of) {
+                Some(_) => self.jobs_with_files.insert(message),
+                None => self.jobs_with_files.remove(&message),
+            };
         }
         match (message_key(&key), value) {
             (Some(key), Some(value)) => {

@@ -2,22 +2,32 @@
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
+use tabmq_queues::JobRow;
 
 /// Tabs of different releases may meet. Raise it when a frame changes.
-pub const VERSION: u32 = 1;
+pub const VERSION: u32 = 2;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Op {
     Open,
     Add,
+    /// As `Add`, but it only asks whether the id is free.
+    Probe,
     Limit,
     Done,
     Fail,
     Release,
     Retry,
     Remove,
+    Cancel,
+    Clear,
     Failed,
+    List,
+    /// Asks which of `ids` no job has, so that their files can be deleted.
+    Unused,
+    Progress,
+    Listen,
     Counts,
     #[default]
     Pong,
@@ -32,16 +42,25 @@ pub struct Request {
     pub version: u32,
     pub name: String,
     pub id: String,
+    pub ids: Vec<String>,
     /// The delivery, or for `Failed`, the last message that was listed.
     pub tag: u64,
+    /// Of the job that is done, or of the last one that was listed.
+    pub added: u64,
+    pub state: Option<u8>,
+    /// The messages whose contents the client has, sorted.
+    pub known: Vec<u64>,
     pub count: u32,
     /// In ms. Without it, a job has failed for good.
     pub delay: Option<u32>,
-    /// The client's name, the options of a new job, or a failure. The server only keeps it.
+    /// The client's name, the options of a new job, a failure, progress, or why there is no result. The server only keeps it.
     pub note: String,
     pub content_type: String,
-    /// An earlier connection may have carried it out.
+    pub files: Option<String>,
+    /// A job with this id may exist: the program has chosen it, or an earlier connection may have carried this out.
     pub is_repeat: bool,
+    /// The client wants progress, results, and a sign of each change.
+    pub listens: bool,
     #[serde(skip)]
     pub body: Bytes,
 }
@@ -62,10 +81,37 @@ pub enum Response<'a> {
         call: u64,
         id: &'a str,
         tag: u64,
+        added: u64,
         content_type: &'a str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        files: Option<&'a str>,
         options: Option<&'a str>,
         failure: Option<&'a str>,
         interruptions: i64,
+    },
+    /// A part of a reply.
+    Rows {
+        call: u64,
+        rows: &'a [JobRow],
+        /// Of all jobs, which bounds a list while jobs are being added.
+        total: u64,
+    },
+    /// A part of a reply.
+    Unused {
+        call: u64,
+        ids: &'a [String],
+    },
+    Cancelled {
+        tag: u64,
+    },
+    Progress {
+        id: &'a str,
+        note: &'a str,
+    },
+    /// Its body is the result.
+    Done {
+        id: &'a str,
+        note: &'a str,
     },
     Counts {
         counts: [u64; 4],

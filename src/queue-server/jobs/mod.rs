@@ -4,34 +4,44 @@
 //! The client has the rules for attempts and backoff.
 
 mod frame;
+mod watch;
 
 use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
-use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::time::Instant;
 use tabmq_queues::jms::{VHOST, fields};
 use tabmq_queues::{
-    Client, Commit, ConnectionId, Delivery, DeliveryId, Error, ErrorKind, JobQueue, Message, Outcome, Output,
-    Queues, SessionId, Table, Value,
+    Client, Commit, ConnectionId, Delivery, DeliveryId, Error, ErrorKind, JobQueue, Message, NewJob, Outcome,
+    Output, Queues, SessionId, Table, Value,
 };
 
 use crate::host::WINDOW_BYTES;
 use frame::{Op, Request, Response};
+use watch::{Notice, Watch};
 
 const FAILURE: &str = "x-job-failure";
 const FULL: &str = "the storage is full";
 /// The client keeps its unanswered requests far below this.
 const INPUT_BYTES_MAX: usize = 64 << 20;
-/// A worker that has jobs is pinged, because a hidden tab's timers are slow. It loses them after `PINGS_MAX` without an answer.
-const PING_EVERY: Duration = Duration::from_secs(5);
-const PINGS_MAX: u32 = 6;
-const COUNTS_EVERY: Duration = Duration::from_millis(50);
+
+/// What a reply confirms.
+#[derive(Debug, Clone)]
+enum Write {
+    /// A new job, with its id to take it back.
+    Added(String),
+    /// A job that has the same id.
+    Found,
+    /// False if there was nothing to move.
+    Moved(bool),
+}
 
 /// See the file's head.
 #[derive(Debug, Clone, Default)]
 pub struct Connection {
     id: u64,
     name: String,
+    jobs_name: String,
     jobs: Option<JobQueue>,
     input: BytesMut,
     pub read: usize,
@@ -40,14 +50,12 @@ pub struct Connection {
     next: Option<Request>,
     /// A request whose messages are being read, and its result so far. One at a time bounds the memory.
     reading: Option<(Request, Result<bool, Error>)>,
-    /// Replies that wait for a commit. A new job has its id, to take it back.
-    writes: VecDeque<(Commit, u64, bool, Option<String>)>,
+    /// Replies that wait for a commit.
+    writes: VecDeque<(Commit, u64, Write)>,
     removals: VecDeque<(Commit, u64, bool)>,
-    /// The counts that the client has, once it has asked for them.
-    counts: Option<[u64; 4]>,
-    counts_at: Option<Instant>,
-    ping_at: Option<Instant>,
-    pings: u32,
+    watch: Watch,
+    /// For all connections with the same jobs.
+    notices: Vec<Notice>,
     pub is_closed: bool,
 }
 
@@ -59,7 +67,7 @@ impl Connection {
     pub fn receive(&mut self, bytes: &[u8]) {
         self.input.extend_from_slice(bytes);
         self.read += bytes.len();
-        self.pings = 0;
+        self.watch.has_heard = true;
         self.is_closed |= self.input.len() > INPUT_BYTES_MAX;
     }
 
@@ -69,42 +77,45 @@ impl Connection {
         self.is_closed |= self.jobs.as_ref().is_some_and(|jobs| jobs.counts(queues).is_none());
         let mut has_worked = false;
         while let Some(request) = self.next_request() {
-            let (call, writes) = (request.call, matches!(request.op, Op::Add | Op::Fail | Op::Retry));
-            if writes && is_blocked && !is_full
-                || request.op == Op::Failed && self.output.len() > WINDOW_BYTES
-            {
+            // `Unused` must not overtake the last job of a closed tab, whose files it would give up.
+            let waits = matches!(request.op, Op::Add | Op::Fail | Op::Retry | Op::Unused);
+            let (call, reads) = (request.call, matches!(request.op, Op::Failed | Op::List));
+            if waits && is_blocked && !is_full || reads && self.output.len() > WINDOW_BYTES {
                 self.next = Some(request);
                 break;
             }
             has_worked = true;
-            if let Err(error) = self.carry_out(request, writes && is_full, queues) {
+            if let Err(error) = self.carry_out(request, is_full, queues) {
                 self.send(&Response::Refusal { call, reason: &error.text });
             }
         }
         self.reply(is_full, queues);
-        self.watch(now, queues);
-        has_worked
+        self.watch(now, queues) || has_worked
     }
 
     pub fn take_output(&mut self, output: Output, queues: &mut Queues) {
         match output {
-            Output::Delivery(_, delivery) => match (delivery.id, self.reading.clone()) {
-                (Some(id), _) => self.send_job(0, id.0, &delivery),
-                (None, Some((request, _))) if request.op == Op::Failed => {
-                    self.send_job(request.call, delivery.message_id.0, &delivery)
+            Output::Delivery(_, delivery) => match (delivery.id, &self.reading) {
+                (Some(id), _) => match &self.jobs {
+                    Some(jobs) if jobs.held(queues, id).is_none() => jobs.release(queues, id),
+                    _ => self.send_job(0, id.0, &delivery),
+                },
+                (None, Some((Request { call, op: Op::Failed | Op::List, .. }, _))) => {
+                    self.send_job(*call, delivery.message_id.0, &delivery)
                 }
                 (None, Some((request, _))) => {
+                    let request = request.clone();
                     let result = self.move_job(&request, &delivery, queues);
                     self.reading = Some((request, result));
                 }
                 (None, None) => {}
             },
             Output::Barrier(_) => match self.reading.take() {
-                Some((Request { call, op: Op::Failed, .. }, _)) => {
+                Some((Request { call, op: Op::Failed | Op::List, .. }, _)) => {
                     self.send(&Response::Reply { call, ok: true })
                 }
                 Some((request, Ok(ok))) => {
-                    self.writes.push_back((Commit::latest(queues), request.call, ok, None))
+                    self.writes.push_back((Commit::latest(queues), request.call, Write::Moved(ok)))
                 }
                 Some((Request { call, .. }, Err(error))) => {
                     self.send(&Response::Refusal { call, reason: &error.text })
@@ -114,10 +125,6 @@ impl Connection {
             Output::Confirm { .. } => {}
             Output::Cancelled(..) | Output::Failed(..) | Output::Evicted { .. } => self.is_closed = true,
         }
-    }
-
-    pub fn deadline(&self) -> Option<Instant> {
-        earliest(self.counts_at, self.ping_at)
     }
 
     /// The second one reads, so that it waits behind no delivery.
@@ -144,45 +151,71 @@ impl Connection {
         queues.connect(session.connection, client)?;
         queues.open_session(reader);
         self.jobs = Some(JobQueue::open(queues, session, &request.name)?);
+        (self.jobs_name, self.watch.listens) = (request.name.clone(), request.listens);
         self.send(&Response::Reply { call: request.call, ok: true });
         Ok(())
     }
 
-    fn carry_out(&mut self, request: Request, lacks_room: bool, queues: &mut Queues) -> Result<(), Error> {
+    fn carry_out(&mut self, mut request: Request, is_full: bool, queues: &mut Queues) -> Result<(), Error> {
         let (call, delivery, [_, reader]) = (request.call, DeliveryId(request.tag), self.sessions());
         let Some(jobs) = &mut self.jobs else { return self.open(&request, queues) };
-        if request.op == Op::Add
-            && request.is_repeat
-            && let Some(message) = jobs.message_of(queues, &request.id)
+        if (request.op == Op::Probe || request.op == Op::Add && request.is_repeat)
+            && let Some((_, commit)) = jobs.look_up(queues, &request.id)
         {
-            self.writes.push_back((Commit::of(message), call, true, Some(request.id)));
+            self.writes.push_back((commit, call, Write::Found));
             return Ok(());
         }
+        // A retry needs no room: the job runs from memory, and is stored as a failed one until it is done.
+        let lacks_room = match request.op {
+            Op::Add | Op::Fail => is_full,
+            Op::Retry => is_full && !JobQueue::may_move(queues),
+            _ => false,
+        };
         match request.op {
             _ if lacks_room => return Err(ErrorKind::Exhausted.because(FULL)),
             Op::Add => {
-                let mut job = Message { body: request.body, ..Message::default() };
-                job.properties.content_type = Some(request.content_type.into());
-                job.properties.headers =
-                    Some(Table::from_iter([(fields::JOB_OPTIONS, Value::Text(request.note.into()))]));
-                jobs.put(queues, &request.id, job, request.delay)?;
-                self.writes.push_back((Commit::latest(queues), call, true, Some(request.id)));
+                let Request { id, body, content_type, note: options, files, delay, .. } = request;
+                jobs.add(queues, &id, NewJob { body, content_type, options, files }, delay.unwrap_or(0))?;
+                self.writes.push_back((Commit::latest(queues), call, Write::Added(id)));
             }
             Op::Done => {
-                jobs.finish(queues, delivery, &request.id);
-                self.removals.push_back((Commit::latest(queues), call, true));
+                let is_done = jobs.finish(queues, delivery, &request.id, request.added);
+                self.removals.push_back((Commit::latest(queues), call, is_done));
+                let Request { id, note, body, .. } = request;
+                self.notices.extend(is_done.then_some(Notice::Done { id, note, result: body }));
             }
-            Op::Remove => {
-                let is_removed = jobs.remove(queues, &request.id);
+            Op::Remove | Op::Cancel => {
+                let is_removed = jobs.remove(queues, &request.id, request.op == Op::Cancel);
                 self.removals.push_back((Commit::latest(queues), call, is_removed));
+                self.notices.extend((is_removed && request.op == Op::Cancel).then_some(Notice::Cancelled));
+            }
+            Op::Clear => {
+                jobs.clear(queues);
+                self.removals.push_back((Commit::latest(queues), call, true));
+                self.notices.push(Notice::Cancelled);
+            }
+            Op::Unused => {
+                request.ids.retain(|id| jobs.look_up(queues, id).is_none());
+                let commit =
+                    if request.ids.is_empty() { Commit::latest(queues) } else { Commit::new_write(queues) };
+                self.removals.push_back((commit, call, true));
+                self.send(&Response::Unused { call, ids: &request.ids });
             }
             Op::Fail | Op::Retry | Op::Failed => {
                 let messages = match request.op {
                     Op::Fail => Vec::from_iter(jobs.held(queues, delivery)),
-                    Op::Retry => Vec::from_iter(jobs.message_of(queues, &request.id)),
+                    Op::Retry => Vec::from_iter(jobs.look_up(queues, &request.id).map(|it| it.0)),
                     _ => jobs.failed_after(queues, request.tag, request.count as usize),
                 };
                 queues.read_entries(reader, jobs.queue(request.op != Op::Fail), &messages)?;
+                queues.barrier(reader, false);
+                self.reading = Some((request, Ok(false)));
+            }
+            Op::List => {
+                let page = (request.state, request.added, request.count as usize);
+                let rows = jobs.list(queues, reader, page, &request.known);
+                let total = jobs.counts(queues).into_iter().flatten().sum();
+                self.send(&Response::Rows { call, rows: &rows, total });
                 queues.barrier(reader, false);
                 self.reading = Some((request, Ok(false)));
             }
@@ -190,11 +223,18 @@ impl Connection {
                 jobs.release(queues, delivery);
                 self.send(&Response::Reply { call, ok: true });
             }
+            Op::Progress => {
+                if jobs.set_progress(queues, delivery, &request.note) {
+                    self.notices.push(Notice::Progress { id: request.id, note: request.note });
+                }
+            }
             Op::Limit => jobs.set_limit(queues, request.count)?,
+            Op::Listen => self.watch.listens = request.listens,
             Op::Counts => {
                 self.send_counts(queues);
                 self.send(&Response::Reply { call, ok: true });
             }
+            Op::Probe => self.send(&Response::Reply { call, ok: true }),
             Op::Open | Op::Pong => {}
         }
         Ok(())
@@ -216,6 +256,10 @@ impl Connection {
             });
             return result;
         }
+        // It may have been cancelled while it was read.
+        if jobs.held(queues, DeliveryId(request.tag)).is_none() {
+            return Ok(false);
+        }
         headers.set(FAILURE, Value::text(&request.note));
         queues.atomically(|queues| {
             queues.moving(old, |queues| jobs.put_again(queues, place, &request.id, job, request.delay))?;
@@ -226,42 +270,25 @@ impl Connection {
 
     /// On a full disk, new jobs are taken back. A job that has moved is still stored at its old place.
     fn reply(&mut self, is_full: bool, queues: &mut Queues) {
-        while let Some((commit, call, ok, new)) =
+        while let Some((commit, call, write)) =
             self.writes.pop_front_if(|it| is_full || it.0.is_stored(queues))
         {
-            if let Some((id, jobs)) = new.filter(|_| !commit.is_stored(queues)).zip(self.jobs.as_mut()) {
-                jobs.remove(queues, &id);
-                self.send(&Response::Refusal { call, reason: FULL });
-            } else {
-                self.send(&Response::Reply { call, ok });
-            }
+            let ok = match (write, commit.is_stored(queues)) {
+                (Write::Moved(ok), _) => ok,
+                (write, true) => matches!(write, Write::Added(_)),
+                (write, false) => {
+                    if let (Write::Added(id), Some(jobs)) = (write, &mut self.jobs) {
+                        jobs.remove(queues, &id, true);
+                    }
+                    self.send(&Response::Refusal { call, reason: FULL });
+                    continue;
+                }
+            };
+            self.send(&Response::Reply { call, ok });
         }
         while let Some((_, call, ok)) = self.removals.pop_front_if(|it| it.0.is_removed(queues)) {
             self.send(&Response::Reply { call, ok });
         }
-    }
-
-    /// Sends changed counts and pings.
-    fn watch(&mut self, now: Instant, queues: &Queues) {
-        let Some(jobs) = &self.jobs else { return };
-        // A frozen tab reads nothing.
-        let has_news =
-            self.counts.is_some() && self.counts != jobs.counts(queues) && self.output.len() < WINDOW_BYTES;
-        self.counts_at = has_news.then(|| self.counts_at.unwrap_or(now + COUNTS_EVERY));
-        self.ping_at = jobs.is_working(queues).then(|| self.ping_at.unwrap_or(now + PING_EVERY));
-        if self.counts_at.take_if(|at| *at <= now).is_some() {
-            self.send_counts(queues);
-        }
-        if self.ping_at.is_some_and(|at| at <= now) {
-            self.is_closed |= self.pings == PINGS_MAX;
-            (self.ping_at, self.pings) = (Some(now + PING_EVERY), self.pings + 1);
-            self.send(&Response::Ping);
-        }
-    }
-
-    fn send_counts(&mut self, queues: &Queues) {
-        self.counts = self.jobs.as_ref().and_then(|jobs| jobs.counts(queues));
-        self.counts.into_iter().for_each(|counts| self.send(&Response::Counts { counts }));
     }
 
     fn send_job(&mut self, call: u64, tag: u64, delivery: &Delivery) {
@@ -273,7 +300,9 @@ impl Connection {
             call,
             id: &JobQueue::id_of(delivery),
             tag,
+            added: JobQueue::added_of(delivery),
             content_type: text(message.properties.content_type.as_ref()).unwrap_or_default(),
+            files: text(fields::text(message, fields::JOB_FILES)),
             options: text(fields::text(message, fields::JOB_OPTIONS)),
             failure: text(fields::text(message, FAILURE)),
             interruptions: delivery

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 
+use super::jobs::keep_place;
 use super::publish::{Origin, Placed};
 use crate::death::{Death, dead_letter, is_cycle, unrejected_deaths};
 use crate::entry::{Entry, NEVER, QueueId};
@@ -329,7 +330,7 @@ impl Queues {
         cause: Option<Bytes>,
     ) {
         let Some(queue) = self.queues.get(&id) else { return };
-        let (exchange, message) = match (reason, queue.settings.dead_letter_exchange.clone()) {
+        let (exchange, mut message) = match (reason, queue.settings.dead_letter_exchange.clone()) {
             (None, _) if entry.is_jms && &*queue.name == SCHEDULER => return self.fire(id, &entry, old),
             (Some(reason), None) if has_default(queue, &entry, reason, self.jms.vhost()) => {
                 return self.dead_letter_by_default(id, &entry, reason, old, cause);
@@ -351,6 +352,10 @@ impl Queues {
                 (exchange, dead_letter(old, death))
             }
         };
+        let is_job = old.header(fields::JOB_OPTIONS).is_some();
+        if is_job {
+            keep_place(&mut message, entry.message);
+        }
         let vhost = queue.vhost.clone();
         let has_one_key = entry.has_one_key || queue.settings.dead_letter_key.is_some();
         let route = self
@@ -378,8 +383,7 @@ impl Queues {
             return;
         }
         self.store.journal.begin();
-        self.store.moving_job =
-            (reason.is_none() && old.header(fields::JOB_OPTIONS).is_some()).then_some((id, entry.message));
+        self.store.moving_job = (reason.is_none() && is_job).then_some((id, entry.message));
         let placed = self.place(&vhost, &message, route.unwrap_or_default(), origin);
         self.store.moving_job = None;
         self.replace_entry(id, entry, reason, placed);

@@ -1,6 +1,9 @@
 //! The messages of `tabmq/jobs`: a queue, a delayed exchange before it, and a queue for failed jobs.
 
-use tabmq_base::sorted::SortedMap;
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use tabmq_journal::jobs;
 
 use super::checks::refuse;
 use crate::entry::{Entry, QueueId};
@@ -14,10 +17,12 @@ use crate::{
 
 /// The key of the exchange's binding, which names the format of the jobs.
 const FORMAT: &str = "jobs-1";
+/// The key of one more binding, from the first job on whose files are outside the journal.
+const FORMAT_WITH_FILES: &str = "jobs-2";
 /// Begins the id of a message that another client has published.
 const UNNAMED: &str = "message-";
-/// A page of failed jobs ends after this many bytes.
-const PAGE_BYTES: u64 = 4 << 20;
+/// A page of jobs ends after this many bytes.
+pub(super) const PAGE_BYTES: u64 = 4 << 20;
 
 /// The end of what was written to the journal until some moment.
 #[derive(Debug, Clone, Copy)]
@@ -29,9 +34,10 @@ impl Commit {
         Self(queues.store.journal.mark())
     }
 
-    /// Of the writes up to a stored message.
-    pub fn of(message: MessageId) -> Self {
-        Self(Mark(message.0))
+    /// Of a new write, which even a full disk takes. Its commit proves that no other server had taken over.
+    pub fn new_write(queues: &mut Queues) -> Self {
+        queues.store.remove_nothing();
+        Self::latest(queues)
     }
 
     /// True once they are stored.
@@ -45,15 +51,28 @@ impl Commit {
     }
 }
 
+/// What a client has added.
+#[derive(Debug)]
+pub struct NewJob {
+    /// Its data.
+    pub body: Bytes,
+    /// Of the body.
+    pub content_type: String,
+    /// The client's rules for its attempts.
+    pub options: String,
+    /// The name of its files, if they are outside the journal.
+    pub files: Option<String>,
+}
+
 /// One session's access to the jobs of one name. A job's id is its JMS group, whose hash each entry has in memory.
 #[derive(Debug, Clone)]
 pub struct JobQueue {
-    session: SessionId,
+    pub(super) session: SessionId,
     name: Name,
     failed: Name,
     consumer: Option<ConsumerId>,
     /// The latest message of each id's hash. Only a search fills it, from `unindexed` on.
-    index: SortedMap<u64, MessageId>,
+    index: BTreeMap<u64, MessageId>,
     unindexed: u64,
 }
 
@@ -65,9 +84,8 @@ impl JobQueue {
         queues.open_session(session);
         queues.sessions.entry(session).and_modify(|it| it.runs_jobs = true);
         let exchange = queues.scope(session)?.1.exchanges.get(&name);
-        if exchange
-            .is_some_and(|it| it.bindings.iter().any(|it| it.key.starts_with(b"jobs-") && it.key != FORMAT))
-        {
+        let is_newer = |key: &Bytes| key.starts_with(b"jobs-") && key != FORMAT && key != FORMAT_WITH_FILES;
+        if exchange.is_some_and(|it| it.bindings.iter().any(|it| is_newer(&it.key))) {
             return refuse("a newer version of tabmq has stored them");
         }
         let table = |all: &[(&str, &str)]| all.iter().map(|(key, text)| (*key, Value::text(text))).collect();
@@ -86,19 +104,20 @@ impl JobQueue {
         if let Some(id) = queues.lookup(VHOST, &name).map(|queue| queue.id) {
             queues.queues.get_mut(&id).into_iter().for_each(|queue| queue.next_job = Some(0));
         }
-        let destination = Destination::Queue(name.clone());
-        queues.bind(
-            session,
-            &name,
-            Binding { destination, key: FORMAT.into(), arguments: Table::default() },
-        )?;
-        Ok(Self { session, name, failed, consumer: None, index: SortedMap::new(), unindexed: 0 })
+        queues.bind(session, &name, binding(&name, FORMAT))?;
+        Ok(Self { session, name, failed, consumer: None, index: BTreeMap::new(), unindexed: 0 })
     }
 
     /// The id of a delivered job.
     pub fn id_of(delivery: &Delivery) -> String {
         let id = delivery.message.header(fields::GROUP_ID).and_then(Value::as_str);
         id.map_or_else(|| format!("{UNNAMED}{}", delivery.message_id.0), str::to_owned)
+    }
+
+    /// As `added`, also for a job that is gone by now.
+    pub fn added_of(delivery: &Delivery) -> u64 {
+        let first = delivery.message.header(jobs::ADDED).and_then(Value::as_integer);
+        first.map_or(delivery.message_id.0, |first| (first as u64).min(delivery.message_id.0))
     }
 
     /// The numbers of waiting, delayed, active and failed jobs. `None` if somebody has deleted a part.
@@ -111,6 +130,25 @@ impl JobQueue {
             main.held.len() as u64,
             failed,
         ])
+    }
+
+    /// Grows with each job that arrives or starts. With the counts, that shows every change of the list.
+    pub fn revision(&self, queues: &Queues) -> u64 {
+        let parts = self.parts(queues).into_iter().flatten();
+        parts.map(|queue| queue.counters.published + queue.counters.delivered).sum()
+    }
+
+    /// Keeps jobs from the session, or ends that.
+    pub fn set_silent(&self, queues: &mut Queues, is_silent: bool) {
+        queues.sessions.entry(self.session).and_modify(|it| it.is_silent = is_silent);
+        queues.resume(self.session);
+        queues.run();
+    }
+
+    /// True if the session may hold one more job.
+    pub fn has_room(&self, queues: &Queues) -> bool {
+        self.consumer.is_some()
+            && queues.sessions.get(&self.session).is_some_and(|it| it.limited < it.prefetch)
     }
 
     /// Sets how many jobs the session may hold.
@@ -128,14 +166,21 @@ impl JobQueue {
         Ok(())
     }
 
+    /// Publishes a new job that is due after `delay` ms.
+    pub fn add(&self, queues: &mut Queues, id: &str, new: NewJob, delay: u32) -> Result<(), Error> {
+        let mut headers = Table::from_iter([(fields::JOB_OPTIONS, Value::Text(new.options.into()))]);
+        if let Some(files) = new.files {
+            queues.bind(self.session, &self.name, binding(&self.name, FORMAT_WITH_FILES))?;
+            headers.set(jobs::FILES, Value::Text(files.into()));
+        }
+        let mut job = Message { body: new.body, ..Message::default() };
+        (job.properties.content_type, job.properties.headers) =
+            (Some(new.content_type.into()), Some(headers));
+        self.put(queues, id, job, Some(delay))
+    }
+
     /// Publishes a job that is due after `delay` ms, or with `None`, has failed.
-    pub fn put(
-        &self,
-        queues: &mut Queues,
-        id: &str,
-        mut job: Message,
-        delay: Option<u32>,
-    ) -> Result<(), Error> {
+    fn put(&self, queues: &mut Queues, id: &str, mut job: Message, delay: Option<u32>) -> Result<(), Error> {
         let queue = if delay.is_some() { &self.name } else { &self.failed };
         (job.exchange, job.routing_key) = (Name::default(), queue.to_string().into());
         (job.properties.delivery_mode, job.properties.expiration) = (Some(2), None);
@@ -162,9 +207,10 @@ impl JobQueue {
         queues: &mut Queues,
         (queue, old): (&str, MessageId),
         id: &str,
-        job: Message,
+        mut job: Message,
         delay: Option<u32>,
     ) -> Result<(), Error> {
+        keep_place(&mut job, old);
         queues.store.moving_job = queues.lookup(VHOST, queue).map(|queue| (queue.id, old));
         let result = self.put(queues, id, job, delay);
         queues.store.moving_job = None;
@@ -180,42 +226,64 @@ impl JobQueue {
         }
     }
 
-    /// Deletes a job that has succeeded, also if its worker had lost it meanwhile.
-    pub fn finish(&mut self, queues: &mut Queues, delivery: DeliveryId, id: &str) {
+    /// Deletes a job that has succeeded, also if its worker had lost it meanwhile. False if the job was gone.
+    pub fn finish(&mut self, queues: &mut Queues, delivery: DeliveryId, id: &str, added: u64) -> bool {
         if self.held(queues, delivery).is_some() {
             queues.settle(self.session, &[delivery], Outcome::Ack);
-        } else if !self.remove(queues, id)
-            && let Some((queue, message)) = self.find(queues, id)
-            && let Some(queue) = queues.queues.get_mut(&queue)
+            return true;
+        }
+        self.release(queues, delivery);
+        // A later job may have the same id.
+        let is_same = |(_, entry): &(QueueId, Entry)| Self::added(queues, entry.message) == added;
+        let Some((at, Entry { message, .. })) = self.find(queues, id).filter(is_same) else { return false };
+        if !delete(queues, at, message, false)
+            && let Some(queue) = queues.queues.get_mut(&at)
         {
             queue.removed_while_held.insert(message);
         }
+        true
     }
 
-    /// Deletes a job, unless it is running or unknown.
-    pub fn remove(&mut self, queues: &mut Queues, id: &str) -> bool {
-        let Some((at, message)) = self.find(queues, id) else { return false };
-        let Some(queue) = queues.queues.get_mut(&at) else { return false };
-        let entry = queue.take_ready(message).or_else(|| {
-            let leaving =
-                queue.leaving.remove(queue.leaving.iter().position(|it| it.entry.message == message)?)?;
-            if leaving.is_leased {
-                queues.store.end_lease(message);
-            }
-            Some(leaving.entry)
-        });
-        queues.agenda.touch(queue);
-        entry.inspect(|entry| queues.discard(at, entry, DropReason::Purged)).is_some()
+    /// Deletes a job. A running one stays, unless `also_running`. Its worker then still holds the delivery.
+    pub fn remove(&mut self, queues: &mut Queues, id: &str, also_running: bool) -> bool {
+        self.find(queues, id).is_some_and(|(at, entry)| delete(queues, at, entry.message, also_running))
     }
 
-    /// The message of a job, in any state.
-    pub fn message_of(&mut self, queues: &Queues, id: &str) -> Option<MessageId> {
-        Some(self.find(queues, id)?.1)
+    /// Deletes all jobs.
+    pub fn clear(&self, queues: &mut Queues) {
+        let all = Vec::from_iter(self.parts(queues).into_iter().flatten().flat_map(|queue| {
+            let leaving = queue.leaving.iter().map(|it| it.entry);
+            queue.ready.iter().chain(queue.held.iter()).chain(leaving).map(|entry| (queue.id, entry.message))
+        }));
+        for (at, message) in all {
+            delete(queues, at, message, true);
+        }
     }
 
-    /// The message of a delivery that the session still holds.
-    pub fn held(&self, queues: &Queues, delivery: DeliveryId) -> Option<MessageId> {
-        Some(queues.sessions.get(&self.session)?.held.get(delivery.0)?.message)
+    /// The message of a job in any state, and the commit from which the job survives a crash.
+    pub fn look_up(&mut self, queues: &Queues, id: &str) -> Option<(MessageId, Commit)> {
+        let (_, entry) = self.find(queues, id)?;
+        Some((entry.message, Commit(queues.store.first_mark_of(&entry))))
+    }
+
+    /// The message of a delivery that the session still holds, unless the job was cancelled.
+    pub fn held(&self, queues: &mut Queues, delivery: DeliveryId) -> Option<MessageId> {
+        let held = queues.sessions.get(&self.session)?.held.get(delivery.0)?;
+        // `get` would decode a packed chunk each time.
+        Some(queues.queues.get_mut(&held.queue)?.held.get_mut(held.message.0)?.message)
+    }
+
+    /// The session's deliveries whose jobs were cancelled.
+    pub fn cancelled(&self, queues: &mut Queues) -> Vec<DeliveryId> {
+        let all = queues.sessions.get(&self.session).into_iter().flat_map(|session| session.held.iter());
+        let mut all = Vec::from_iter(all.map(|held| held.id));
+        all.retain(|id| self.held(queues, *id).is_none());
+        all
+    }
+
+    /// False while so much waits for the disk that a move must not add to it.
+    pub fn may_move(queues: &Queues) -> bool {
+        queues.may_route_on()
     }
 
     /// True while the session holds a job.
@@ -240,19 +308,19 @@ impl JobQueue {
         if is_failed { &self.failed } else { &self.name }
     }
 
-    fn parts<'a>(&self, queues: &'a Queues) -> Option<[&'a Queue; 3]> {
+    pub(super) fn parts<'a>(&self, queues: &'a Queues) -> Option<[&'a Queue; 3]> {
         let exchange = queues.vhosts.get(VHOST)?.exchanges.get(&self.name)?;
         exchange.bindings.iter().find(|binding| binding.key == FORMAT)?;
         let delayed = queues.queues.get(&exchange.delayed?)?;
         Some([queues.lookup(VHOST, &self.name)?, delayed, queues.lookup(VHOST, &self.failed)?])
     }
 
-    fn find(&mut self, queues: &Queues, id: &str) -> Option<(QueueId, MessageId)> {
+    fn find(&mut self, queues: &Queues, id: &str) -> Option<(QueueId, Entry)> {
         let parts = self.parts(queues)?;
         let lists =
             || parts.iter().flat_map(|it| it.ready.levels().chain([&it.held]).map(|list| (it.id, list)));
         if self.index.len() > 2 * lists().map(|(_, list)| list.len()).sum::<usize>() {
-            (self.index, self.unindexed) = (SortedMap::new(), 0);
+            (self.index, self.unindexed) = (BTreeMap::new(), 0);
         }
         // A job that moves becomes a new message, and ids rise.
         let from = self.unindexed;
@@ -261,17 +329,41 @@ impl JobQueue {
             self.unindexed = self.unindexed.max(entry.message.0 + 1);
         }
         let hash = fields::group_named(id.as_bytes());
-        let unnamed = || id.strip_prefix(UNNAMED)?.parse().ok().map(MessageId);
-        let place =
-            |message: MessageId| Some((lists().find(|(_, list)| list.get(message.0).is_some())?.0, message));
-        let leaving = |queue: &&Queue| {
-            Some((queue.id, queue.leaving.iter().find(|it| it.entry.group == hash)?.entry.message))
-        };
-        self.index
-            .get(&hash)
-            .copied()
+        let place = |message: u64| lists().find_map(|(at, list)| Some((at, list.get(message)?)));
+        let unnamed = || place(id.strip_prefix(UNNAMED)?.parse().ok()?).filter(|(_, entry)| entry.group == 0);
+        let leaving =
+            |queue: &&Queue| Some((queue.id, queue.leaving.iter().find(|it| it.entry.group == hash)?.entry));
+        (self.index.get(&hash).and_then(|message| place(message.0)))
             .or_else(unnamed)
-            .and_then(place)
             .or_else(|| parts.iter().find_map(leaving))
     }
+}
+
+/// Lets the message that replaces `old` keep the job's place in the list.
+pub(super) fn keep_place(job: &mut Message, old: MessageId) {
+    if job.header(jobs::ADDED).is_none() {
+        job.properties.headers.get_or_insert_default().set(jobs::ADDED, Value::I64(old.0 as i64));
+    }
+}
+
+fn binding(name: &Name, format: &'static str) -> Binding {
+    Binding { destination: Destination::Queue(name.clone()), key: format.into(), arguments: Table::default() }
+}
+
+fn delete(queues: &mut Queues, at: QueueId, message: MessageId, also_running: bool) -> bool {
+    let Some(queue) = queues.queues.get_mut(&at) else { return false };
+    let entry =
+        queue.take_ready(message).or_else(|| also_running.then(|| queue.take_held(message))?).or_else(|| {
+            let leaving =
+                queue.leaving.remove(queue.leaving.iter().position(|it| it.entry.message == message)?)?;
+            if leaving.is_leased {
+                queues.store.end_lease(message);
+            }
+            Some(leaving.entry)
+        });
+    let Some(entry) = entry else { return false };
+    queue.removed_while_held.remove(&message);
+    queues.agenda.touch(queue);
+    queues.discard(at, &entry, DropReason::Purged);
+    true
 }

@@ -14,6 +14,7 @@ mod exchanges;
 mod history;
 mod inspect;
 pub(crate) mod jms;
+pub(crate) mod job_list;
 pub(crate) mod jobs;
 mod journal;
 mod load;

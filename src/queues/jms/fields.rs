@@ -34,6 +34,7 @@ pub const JOB_ID: &str = "scheduledJobId";
 pub const RETURNS: &str = "x-delivery-count";
 /// The options of a job of `tabmq/jobs`.
 pub const JOB_OPTIONS: &str = "x-job-options";
+pub use tabmq_journal::jobs::FILES as JOB_FILES;
 /// Among a delivery's extra headers, only for the page's consumers: the message's id in the events, as a decimal string.
 pub const TRACE_ID: &str = "x-tabmq-id";
 /// Among a delivery's extra headers: the message has given its group to this consumer.

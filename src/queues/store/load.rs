@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use tabmq_journal::jobs;
 
 use super::definitions::journal_bytes;
 use super::journal::{self, Mark, Note};
@@ -50,7 +51,7 @@ impl Store {
             (Key::Definition, value) => {
                 self.load_definition(loading, offset, &record.key, value.as_deref())?
             }
-            (Key::Content(id, 0), value) => self.load_content(loading, offset, id, value.as_deref())?,
+            (Key::Content(id, 0), value) => self.load_content(loading, offset, id, value.as_ref())?,
             (Key::Content(id, piece), value) => {
                 self.journal.skip_ids(id.0);
                 match value {
@@ -106,12 +107,14 @@ impl Store {
         loading: &mut Loading,
         offset: i64,
         id: MessageId,
-        value: Option<&[u8]>,
+        value: Option<&Bytes>,
     ) -> Result<(), LoadError> {
         self.journal.skip_ids(id.0);
         loading.memory -= self.contents.remove(id.0).map_or(0, |old| old.memory());
+        self.first_messages.remove(&id);
         let Some(value) = value else { return Ok(()) };
         let bytes = record::read_content_length(value)?;
+        self.note_first_message(id, jobs::headers(value.clone()).as_ref());
         let mut content = Content { id, offset, bytes, users: 0, moves: 0, message: None };
         if record::pieces(bytes) == 1 && loading.memory + value.len() < self.cache_bytes_max {
             content.message = Some(Arc::new(record::read_content(Bytes::copy_from_slice(value), None)?));
@@ -197,6 +200,7 @@ impl Store {
         for content in self.contents.drain() {
             let (id, memory) = (content.id, content.memory());
             if content.users == 0 {
+                self.first_messages.remove(&id);
                 for piece in 0..record::pieces(content.bytes) {
                     self.delete_leftover(Key::Content(id, piece), content.offset);
                 }

@@ -21,6 +21,7 @@ impl Store {
 
     /// Keeps a message until `users` entries of it were removed.
     pub fn add_message(&mut self, id: MessageId, message: &Message, users: u32, is_stored: bool) {
+        self.note_first_message(id, message.properties.headers.as_ref());
         let (message, value) = self.detach(message);
         let offset = if is_stored { UNCOMMITTED } else { TRANSIENT };
         let content =
@@ -101,6 +102,11 @@ impl Store {
         self.release(id);
     }
 
+    /// Writes the tombstone of a content that never exists.
+    pub fn remove_nothing(&mut self) {
+        self.journal.remove(Key::Content(MessageId(0), 0), None);
+    }
+
     /// True if the removals up to this mark are committed, in order or ahead of other records.
     pub fn is_removed(&self, mark: Mark) -> bool {
         self.journal.is_committed(mark) || self.is_disk_full && self.journal.removals.is_stored(mark)
@@ -131,6 +137,7 @@ impl Store {
         if content.users > 0 {
             return;
         }
+        self.first_messages.remove(&id);
         if content.offset == TRANSIENT {
             self.transient_bytes -= content.memory();
             self.contents.remove(id.0);

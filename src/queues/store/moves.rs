@@ -3,16 +3,25 @@
 //! A move writes a new message, which a full disk refuses. The job is still stored at its old place, so it may run. Its end must
 //! then free that place, or there might never be room for the move.
 
+use tabmq_journal::jobs;
+
 use super::journal::Mark;
 use super::record::{self, Key};
 use super::state::Store;
-use crate::MessageId;
 use crate::entry::Entry;
+use crate::{MessageId, Table, Value};
 
 impl Store {
     /// The mark from which this entry survives a crash, at some place.
     pub fn first_mark_of(&self, entry: &Entry) -> Mark {
         self.old_places.get(&entry.message).map_or(Self::mark_of(entry), |places| Mark(places[0].1.0))
+    }
+
+    /// Notes when a job was added, if this is not its first message.
+    pub(super) fn note_first_message(&mut self, id: MessageId, headers: Option<&Table>) {
+        if let Some(first) = headers.and_then(|all| all.get(jobs::ADDED)).and_then(Value::as_integer) {
+            self.first_messages.insert(id, (first as u64).min(id.0));
+        }
     }
 
     /// Notes a new message. One with several entries is no mere move.

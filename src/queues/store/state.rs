@@ -105,6 +105,8 @@ pub(crate) struct Store {
     pub moving_job: Option<(QueueId, MessageId)>,
     /// The entries that each uncommitted message of a job replaces, oldest first.
     pub(super) old_places: BTreeMap<MessageId, Vec<(QueueId, MessageId)>>,
+    /// The header `jobs::ADDED` of the messages that have it, so that a list needs no contents for its order.
+    pub first_messages: BTreeMap<MessageId, u64>,
 
     pub(super) cache_bytes_max: usize,
     /// The memory of committed contents.

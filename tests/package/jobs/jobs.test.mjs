@@ -5,9 +5,8 @@ import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { RejectError, TabmqOptionError } from '../../../dist/sdk/node.js'
+import { NONE } from '../../support/jobs.mjs'
 import { open, until } from '../../support/node.mjs'
-
-const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
 
 const reaches = (jobs, counts) =>
   until(JSON.stringify(counts), () => JSON.stringify(jobs.getSnapshot()) === JSON.stringify({ ...NONE, ...counts }))
@@ -62,6 +61,10 @@ test('jobs', { timeout: 180_000 }, async (t) => {
       [() => jobs.add(1, { priority: 1 }), /priority.*not an option/],
       [async () => jobs.work(() => {}, { concurrency: 0 }), /concurrency/],
       [() => jobs.remove({ id: 'a' }), /must be a job's id/],
+      [() => jobs.cancel(), /must be a job's id/],
+      [() => jobs.add(1, { id: 7 }), /id.*a text/],
+      [() => jobs.list({ state: 'done' }), /state.*'waiting'/],
+      [async () => jobs.on('failed', () => {}), /'done' or 'progress'/],
       [() => openJobs(cluster, 'a b'), /name/],
     ]
     for (const [call, message] of wrong)
@@ -104,7 +107,7 @@ test('jobs', { timeout: 180_000 }, async (t) => {
   await part('a timeout, a RejectError, an error status and a foreign message fail', async (jobs) => {
     let aborted
     const handlers = [
-      ({ signal }) => new Promise(() => (aborted = signal)),
+      ({ signal }) => once((aborted = signal), 'abort'),
       () => Promise.reject(new RejectError('never')),
       () => new Response('', { status: 503 }),
     ]
@@ -196,7 +199,7 @@ test('jobs', { timeout: 180_000 }, async (t) => {
   })
 
   await part('a newer format is refused', async ({ name }) => {
-    await queues.api('POST', `/api/bindings/%2F/e/jobs.${name}/q/jobs.${name}`, { routing_key: 'jobs-2' })
+    await queues.api('POST', `/api/bindings/%2F/e/jobs.${name}/q/jobs.${name}`, { routing_key: 'jobs-3' })
     await assert.rejects(openJobs(queues, name), /a newer version of tabmq/)
   })
 

@@ -2,25 +2,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { NONE, call, openInPage, storedFiles } from '../../support/jobs.mjs'
 import { seeded } from '../../support/seeded.mjs'
 
 const SEED = Number(process.env.SEED ?? 1)
-const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
 
-/** Gives the page the globals `queues` and `jobs`. */
-const openJobsIn = (page) =>
-  page.evaluate(async () => {
-    const [sdk, amqp, { openJobs }] = await Promise.all(['index', 'amqp', 'jobs'].map((it) => import(`/sdk/${it}.js`)))
-    globalThis.queues = await amqp.openQueues(await sdk.createCluster({ name: 'album', brokers: 1 }))
-    globalThis.jobs = await openJobs(globalThis.queues, 'uploads', { attempts: 2, backoff: 50 })
-  })
-
-const call = (page, method, ...args) => page.evaluate(([name, all]) => globalThis.jobs[name](...all), [method, args])
+const openJobsIn = (page) => page.evaluate(openInPage, { attempts: 2, backoff: 50 })
 const restart = (page) => page.evaluate(() => globalThis.queues.kill().then(() => globalThis.queues.start()))
 const isIdle = async (page) => Object.entries(await call(page, 'counts')).every(([key, n]) => key === 'failed' || !n)
 
 test(
-  `each job ends as done, failed or removed while tabs and the server die (SEED=${SEED})`,
+  `each job ends as done, failed or removed while tabs and the server die, and no file is left (SEED=${SEED})`,
   { timeout: 300_000 },
   async (t) => {
     const [site, browser, random] = [await startSite(t), await openChromium(t), seeded(SEED)]
@@ -34,9 +26,10 @@ test(
     async function work(page) {
       await openJobsIn(page)
       await page.evaluate(() => {
-        const handler = async ({ data: { number, ms, bytes }, attempt }) => {
+        const handler = async ({ data: { number, ms, bytes, file }, attempt }) => {
           await new Promise((resolve) => setTimeout(resolve, ms))
-          if (bytes.some((byte) => byte !== number % 256)) reportError(new Error(`job ${number} has changed`))
+          if (bytes.some((byte) => byte !== number % 256) || !(await globalThis.isWhole(file)))
+            reportError(new Error(`job ${number} has changed`))
           if (!(await globalThis.succeeds(number, attempt))) throw new Error(`job ${number}`)
         }
         globalThis.jobs.work(handler, { concurrency: 4 })
@@ -50,25 +43,44 @@ test(
     async function add(page) {
       const job = { number: all.length, failures: random(3), lastAttempt: 0, id: '' }
       all.push(job)
-      const plan = { number: job.number, ms: random(20) ** 2, size: random(20) ** 4, delay: random(3) * 400 }
-      job.id = await page.evaluate(
-        ({ size, delay, ...data }) =>
-          globalThis.jobs.add({ ...data, bytes: new Uint8Array(size).fill(data.number) }, { delay }),
-        plan,
-      )
+      const plan = { number: job.number, ms: random(20) ** 2, size: random(20) ** 4, fileSize: random(3) * 50_000 }
+      const [id, delay] = [random(2) ? `photo-${job.number}` : undefined, random(3) * 400]
+      const send = ({ size, fileSize, options, ...data }) => {
+        const [bytes, file] = [new Uint8Array(size).fill(data.number), globalThis.fileOf(data.number, fileSize)]
+        return globalThis.jobs.add({ ...data, bytes, file }, options)
+      }
+      const given = { ...plan, options: { id, delay } }
+      // If both calls stored it, the list would have it twice.
+      const pages = id && delay > 0 ? [...tabs] : [page]
+      const results = await Promise.allSettled(pages.map((one) => one.evaluate(send, given)))
+      for (const result of results)
+        if (result.status === 'rejected') unanswered(result.reason)
+        else job.id = result.value
+    }
+    async function list(page) {
+      const ids = await page.evaluate('jobs.list().then((all) => all.map(({ id }) => id))')
+      assert.deepEqual(ids, [...new Set(ids)])
+    }
+    async function clear(page) {
+      const earlier = all.filter((job) => job.id)
+      for (const job of all) job.mayBeRemoved = true
+      await call(page, 'clear')
+      for (const job of earlier) job.isRemoved = true
     }
     async function remove(page) {
       const job = all.at(-1 - random(30))
       if (!job?.id || job.mayBeRemoved) return
       job.mayBeRemoved = true
-      job.mayBeRemoved = job.isRemoved = await call(page, 'remove', job.id)
+      if (random(2)) job.mayBeRemoved = job.isRemoved = await call(page, 'remove', job.id)
+      else job.isRemoved = await call(page, 'cancel', job.id).then(() => true)
     }
     async function retry(page) {
       for (const { id, data } of await call(page, 'failed', { limit: 1 }))
         if (await call(page, 'retry', id)) Object.assign(all[data.number], { failures: 0, isRetried: true })
     }
     const unanswered = (error) => assert.match(error.message, /been closed|context was destroyed|server has restarted/)
-    const act = () => [add, add, add, add, add, remove, remove, retry][random(8)](tabs[random(2)]).catch(unanswered)
+    const act = () =>
+      [add, add, add, add, add, remove, remove, retry, list][random(9)](tabs[random(2)]).catch(unanswered)
 
     for (let round = 0; round < 9; round++) {
       for (let count = 0; count < 15; count++) await act()
@@ -79,11 +91,15 @@ test(
         tabs.push(await (random(2) ? page.close().then(openTab) : page.reload().then(() => work(page))))
       }
       await Promise.all(underWay)
+      if (round === 2) await clear(tabs[random(2)])
     }
 
     await until('all jobs have ended', () => isIdle(tabs[0]))
     await restart(tabs[0])
     await until('the repeated jobs have ended', () => isIdle(tabs[0]))
+    const withFiles = await tabs[0].evaluate(
+      'jobs.list().then((all) => all.flatMap((it) => (it.data.file.size ? it.id : [])))',
+    )
     for (const { data, error, attempts } of await call(tabs[1], 'failed')) {
       const job = all[data.number]
       assert.deepEqual([error.message, attempts, job.lastAttempt], [`job ${job.number}`, 2, 2])
@@ -95,6 +111,17 @@ test(
     }
     const lost = all.filter((job) => job.id && !job.isDone && !job.hasFailed && !job.mayBeRemoved)
     assert.deepEqual(lost, [])
+    const kept = await storedFiles(tabs[0])
+    assert.deepEqual(
+      withFiles.filter((id) => !kept.includes(id)),
+      [],
+      'jobs without their files',
+    )
+    await until('only failed jobs have files', async () =>
+      (await storedFiles(tabs[0])).every((id) => withFiles.includes(id)),
+    )
+    await call(tabs[0], 'clear')
+    assert.deepEqual(await storedFiles(tabs[1]), [])
     for (const key of ['id', 'isDone', 'hasFailed', 'isRemoved', 'isRetried'])
       t.diagnostic(`${key}: ${all.filter((job) => job[key]).length} of ${all.length}`)
   },

@@ -11,6 +11,12 @@ await uploads.remove(await uploads.add({ album: 7, file: new Blob([]) }, { delay
 await uploads.add({ album: 7 })
 for (const { id, data, error } of await uploads.failed({ limit: 5 }))
   console.log(data.album.toFixed(), error.message, await uploads.retry(id))
+await uploads.cancel(await uploads.add({ album: 7, file: new Blob([]) }, { id: 'photo-7' }))
+for (const { data, progress } of await uploads.list({ state: 'active' })) console.log(data.file.size * progress)
+uploads.watch({ limit: 5 }).subscribe((jobs) => console.log(jobs[0]?.error?.message))()
+uploads.on('done', ({ id, result }) => console.log(id, result))()
+// @ts-expect-error: a finished job is not kept
+await uploads.list({ state: 'done' })
 const { subscribe, getSnapshot } = uploads
 subscribe((counts: JobCounts) => console.log(counts === getSnapshot()))()
 await worker.close()

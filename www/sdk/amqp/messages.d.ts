@@ -124,6 +124,9 @@ export interface Link {
   storageProblem?(): string | undefined
   /** Grows when a reset or restore deletes the journal. */
   resets?(): number
+  /** As in `JobsLink`. */
+  storedAs?: string
+  isDeleted?(): boolean
   journal(): Journal
   /** The command takes them from a RabbitMQ service, in bytes and ms. */
   limits?: { max_message_size?: number; consumer_timeout?: number }

@@ -41,7 +41,7 @@ export class PortStream {
       else if (typeof data !== 'number') listener.data(data)
       else {
         this.#unreportedByServer -= data
-        this.#flush()
+        this.flush()
       }
     }
     // Node reports a port whose other end was closed without a `null`.
@@ -68,7 +68,7 @@ export class PortStream {
     this.#isScheduled = true
     queueMicrotask(() => {
       this.#isScheduled = false
-      this.#flush()
+      this.flush()
     })
   }
 
@@ -83,7 +83,7 @@ export class PortStream {
   /** Closes when all bytes are sent. */
   end() {
     this.#isEnding = true
-    this.#flush()
+    this.flush()
   }
 
   /** Closes at once. */
@@ -97,7 +97,8 @@ export class PortStream {
     return buffer
   }
 
-  #flush() {
+  /** Sends now what the window has room for. */
+  flush() {
     if (!this.#port) return
     while (this.waitingBytes > 0 && this.#unreportedByServer < WINDOW_BYTES) {
       const chunk = this.#first < this.#chunks.length ? this.#chunks[this.#first++] : this.#takeOpen()

@@ -163,6 +163,8 @@ export class Queues {
       obstacle: () =>
         this.#link.storageProblem?.() ?? `its state is ${[this.state, this.reason].filter(Boolean).join(': ')}`,
       resets: this.#link.resets,
+      storedAs: this.#link.storedAs,
+      isDeleted: this.#link.isDeleted,
       restored: this.#link.restored,
     }
   }

@@ -32,3 +32,6 @@ export const TEMPORARY = Symbol.for('tabmq.temporary')
 export const DEFINE_QUEUES = Symbol.for('tabmq.defineQueues')
 /** The option of `openQueues` with which the command opens its ports at the right moment. */
 export const JOURNAL_HOST = Symbol.for('tabmq.journalHost')
+
+/** The Web Lock that a page holds while it runs jobs. @param {string} cluster */
+export const busyLockOf = (cluster) => `tabmq/${cluster}/busy`

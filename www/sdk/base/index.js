@@ -17,6 +17,7 @@ export {
   JOURNAL_HOST,
   DEVTOOLS_LINK,
   TEMPORARY,
+  busyLockOf,
 } from './constants.js'
 export { entriesOf } from './entries.js'
 export {

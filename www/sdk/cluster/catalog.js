@@ -2,7 +2,7 @@
 // that owns the cluster writes it.
 import { beginOwnership, deleteDatabase, readCatalog, reclaimSpace, writeCatalog } from '../tabmq.js'
 import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
-import { within } from '../platform/index.js'
+import { jobFilesDatabase, within } from '../platform/index.js'
 import { released, withReserve } from '../broker/index.js'
 import { warnOfWipe } from './catalog-watch.js'
 
@@ -347,9 +347,8 @@ export function checkBrokers(name, asked, count, created) {
 /** Deletes all data of a cluster that is open nowhere. @param {string} name */
 export async function deleteData(name) {
   const { brokers = [], gone = [] } = (await read(name)) ?? (await rebuilt(name)) ?? {}
-  for (const database of [...[...brokers, ...gone].map((id) => `tabmq/${name}/${id}`), `tabmq/${name}`]) {
-    await deleted(database, `'${name}'`)
-  }
+  const databases = [...brokers, ...gone].map((id) => databaseOf(name, id))
+  for (const database of [...databases, jobFilesDatabase(name), `tabmq/${name}`]) await deleted(database, `'${name}'`)
   await released(name)
 }
 

@@ -21,13 +21,16 @@
 // written when the log start offset overtook the export. A restore ignores those files. It may have "outlasted":
 // the compacted topics whose export took longer than their delete.retention.ms. Salvage adds "salvaged": true.
 //
+// Version 8 also has "jobFiles": [{ "name": "uploads", "id": "photo-7", "token": "…", "bytes": 3000000 }], whose bytes are in
+// job-files/0 and so on (job-files.js). A snapshot without such files has an earlier version.
+//
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
 import { JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
 import { CHECKPOINT, directoryOf } from './segments.js'
 
 const FORMAT = 'tabmq cluster'
-const VERSION = 7
+const VERSION = 8
 const MANIFEST = 'manifest.json'
 const MANIFEST_BYTES_MAX = 64e6
 const FOLDER = 'topics/'
@@ -45,15 +48,16 @@ const FIELDS = [
  *   Record<string, number>>, metadata: Record<string, Record<string, string>> }} GroupEntry
  * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[],
  *   positions: import('./positions.js').Position[], missing?: import('./holes.js').Hole[], outlasted?: string[],
- *   salvaged?: boolean }} Manifest
+ *   salvaged?: boolean, jobFiles?: JobFile[] }} Manifest
+ * @typedef {{ name: string, id: string, token: string, bytes: number }} JobFile
  * @typedef {import('./topic-files.js').Files} Files
  */
 
 /** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
-export function written({ positions, ...rest }) {
+export function written({ positions, jobFiles = [], ...rest }) {
   const hasQueues = rest.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
-  const version = rest.missing ? VERSION : hasQueues ? 6 : 3
-  const fields = { version, ...rest, ...(version > 3 && { positions }) }
+  const version = jobFiles.length > 0 ? VERSION : rest.missing ? 7 : hasQueues ? 6 : 3
+  const fields = { version, ...rest, ...(version > 3 && { positions }), ...(version > 7 && { jobFiles }) }
   const bytes = new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...fields }, null, 2))
   parseManifest(bytes)
   return { [MANIFEST]: bytes }
@@ -61,6 +65,9 @@ export function written({ positions, ...rest }) {
 
 /** The folder of a topic's files. @param {string} topic */
 export const folderOf = (topic) => `${FOLDER}${topic}/`
+
+/** @param {number} index in the manifest */
+export const jobFilePath = (index) => `job-files/${index}`
 
 /** The path of the manifest. @param {string[]} paths */
 export function manifestIn(paths) {
@@ -72,7 +79,8 @@ export function manifestIn(paths) {
 
 /**
  * Reads the manifest, and returns it with each topic's files, by their path in the topic.
- * @param {Files} files @returns {{ manifest: Manifest, files: Record<string, Files> }}
+ * @param {Files} files
+ * @returns {{ manifest: Manifest, files: Record<string, Files>, jobFiles: import('./job-files.js').Saved[] }}
  */
 export function read(files) {
   const found = manifestIn(Object.keys(files))
@@ -80,8 +88,15 @@ export function read(files) {
   const manifest = parseManifest(files[found])
   /** @type {Record<string, Files>} */
   const byTopic = Object.fromEntries(manifest.topics.map(({ topic }) => [topic, {}]))
+  const taken = new Set([found])
+  const jobFiles = (manifest.jobFiles ?? []).map((entry, index) => {
+    const path = root + jobFilePath(index)
+    if (files[path]?.length !== entry.bytes) throw new TabmqSnapshotError('wrong', { file: path })
+    taken.add(path)
+    return { ...entry, file: files[path] }
+  })
   for (const [path, bytes] of Object.entries(files)) {
-    if (path === found) continue
+    if (taken.has(path)) continue
     const topic = path.startsWith(root + FOLDER) ? path.slice((root + FOLDER).length).split('/')[0] : ''
     if (!Object.hasOwn(byTopic, topic)) throw new TabmqSnapshotError('stray', { file: path })
     byTopic[topic][path.slice((root + folderOf(topic)).length)] = bytes
@@ -90,7 +105,7 @@ export function read(files) {
     for (const path of discarded) delete byTopic[topic][path]
     if (Object.keys(byTopic[topic]).length === 0) throw failure(topic, 'noFiles', folderOf(topic))
   }
-  return { manifest, files: byTopic }
+  return { manifest, files: byTopic, jobFiles }
 }
 
 /**
@@ -139,7 +154,7 @@ export function parseManifest(bytes) {
   const since = (/** @type {number} */ version, /** @type {string[]} */ ...names) =>
     found.version >= version ? names : []
   const optional = ['outlasted', 'salvaged'].filter((name) => found[name])
-  const newer = [...since(4, 'positions'), ...since(7, 'missing', ...optional)]
+  const newer = [...since(4, 'positions'), ...since(7, 'missing', ...optional), ...since(8, 'jobFiles')]
   const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups', ...newer])
   /** The number of partitions of each topic. @type {Map<string, number>} */
   const counts = new Map()
@@ -201,7 +216,15 @@ export function parseManifest(bytes) {
   const outlasted = list(fields.outlasted ?? [], 'outlasted')
   if (!outlasted.every((topic) => counts.has(topic))) throw failure('outlasted', 'wrong')
   if (fields.salvaged && fields.salvaged !== true) throw failure('salvaged', 'wrong')
+  const jobFiles = list(fields.jobFiles ?? [], 'jobFiles').map((one, index) => {
+    const { bytes, ...names } = object(one, `jobFiles[${index}]`, ['name', 'id', 'token', 'bytes'])
+    for (const [name, value] of Object.entries(names)) text(value, `jobFiles[${index}].${name}`)
+    whole(bytes, `jobFiles[${index}].bytes`)
+    if (!counts.has(JOURNAL_TOPIC)) throw failure('jobFiles', 'missing', JOURNAL_TOPIC)
+    return one
+  })
   return {
+    ...(jobFiles.length > 0 && { jobFiles }),
     ...(fields.salvaged && { salvaged: true }),
     ...(outlasted.length > 0 && { outlasted }),
     name: text(fields.name, 'name'),

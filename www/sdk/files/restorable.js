@@ -15,13 +15,14 @@ export const runningBrokers = (cluster) =>
 /**
  * Rejects if the records can't fit, the brokers would refuse a name, a config or a commit, or the coordinators can't write.
  * @param {Cluster} cluster @param {Admin} admin
- * @param {{ topics: Topic[], groups: import('./manifest.js').GroupEntry[] }} snapshot
+ * @param {{ topics: Topic[], groups: import('./manifest.js').GroupEntry[], jobFiles: { bytes: number }[] }} snapshot
  * @param {import('./restore.js').Target} target
  */
-export async function checkRestorable(cluster, admin, { topics, groups }, { capacity, startTopics }) {
+export async function checkRestorable(cluster, admin, { topics, groups, jobFiles }, { capacity, startTopics }) {
   checkNames(topics, startTopics)
   const brokers = runningBrokers(cluster)
-  const needed = topics.reduce((sum, one) => sum + leastBytes(one) * Math.min(one.replicationFactor, brokers), 0)
+  const jobBytes = jobFiles.reduce((sum, { bytes }) => sum + bytes, 0)
+  const needed = topics.reduce((sum, one) => sum + leastBytes(one) * Math.min(one.replicationFactor, brokers), jobBytes)
   const room = await capacity(brokers)
   if (needed > room)
     throw new TabmqSnapshotError('large', {

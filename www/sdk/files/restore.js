@@ -3,6 +3,7 @@ import { Renumbering, queuePositionRecord } from '../tabmq.js'
 import {
   ConfigResourceTypes,
   JOURNAL_TOPIC,
+  QUEUE_LINK,
   TabmqFileError,
   TabmqOptionError,
   TabmqSnapshotError,
@@ -19,6 +20,7 @@ import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
 import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
 import { configsToRestore } from './inherited-configs.js'
+import { checkFitJournal, putIntoJournal, withJobFiles } from './job-files.js'
 import { compare, folderOf, read } from './manifest.js'
 import { replaceableTopics } from './replaceable-topics.js'
 import { checkRestorable, runningBrokers } from './restorable.js'
@@ -94,7 +96,9 @@ export async function restore(cluster, file, given, target) {
 
   /** @param {Parameters<Parameters<typeof withAdmin>[2]>[0]} tools */
   async function run({ admin, signal, tell }) {
-    const { manifest, files } = read(file[FILES] ?? (await unzipped(file, signal)))
+    const { manifest, files, jobFiles } = read(file[FILES] ?? (await unzipped(file, signal)))
+    const { storedAs } = cluster[QUEUE_LINK]
+    if (!storedAs) checkFitJournal(jobFiles)
     let replaced = resets ? [] : await inTheWay(admin, manifest)
     const count = manifest.topics.length
     /** @type {Topic[]} */
@@ -125,6 +129,8 @@ export async function restore(cluster, file, given, target) {
         for (const [index, topic] of topics.entries()) {
           tell('writing', topic.topic, count + index, 2 * count)
           await restoring.topic(topic)
+          if (topic.topic === JOURNAL_TOPIC && !storedAs && jobFiles.length > 0)
+            await putIntoJournal(cluster, topic, jobFiles, { time: began, signal })
         }
         await restoring.positions(manifest.positions, began)
         await restoring.groups(manifest.groups)
@@ -149,12 +155,12 @@ export async function restore(cluster, file, given, target) {
       // The clients were served since the first look.
       if (followsReset) replaced = await inTheWay(admin, manifest)
       if (hasJournal) await makeRoomForJournal(admin, isEmpty)
-      return write()
+      return storedAs && jobFiles.length > 0 ? withJobFiles(storedAs, jobFiles, write, signal) : write()
     }
     if (resets) {
       let isChecked = false
       const check = async () => {
-        await checkRestorable(cluster, admin, { topics, groups: manifest.groups }, target)
+        await checkRestorable(cluster, admin, { topics, groups: manifest.groups, jobFiles }, target)
         signal?.throwIfAborted()
         isChecked = true
       }

@@ -5,12 +5,14 @@ import {
   JOURNAL_TOPIC,
   KafkaJSError,
   KafkaJSTimeout,
+  QUEUE_LINK,
   SCHEMAS_TOPIC,
   TabmqSnapshotError,
   abortSignal,
   check,
   coded,
   func,
+  messageOf,
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { ZipWriter, checkCount, checkSize } from '../zip/index.js'
@@ -19,6 +21,7 @@ import { OUTLASTED, WRITE } from './command-keys.js'
 import { endUnknown, readTopic, warnOfOutlasted } from './export.js'
 import { merged, warnOfHoles } from './holes.js'
 import { configsToSave } from './inherited-configs.js'
+import { saveJobFiles } from './job-files.js'
 import { written } from './manifest.js'
 import { Positions } from './positions.js'
 import { SavedPartition } from './saved-partition.js'
@@ -117,7 +120,14 @@ function saveCluster(cluster, given, holdQueues) {
     // The journal has positions in topics, as groups do. The server waits, because it can trim its journal faster than
     // an export follows.
     const positions = new Positions(ids)
-    const results = ids.has(JOURNAL_TOPIC) ? [await holdQueues('pause', () => save(JOURNAL_TOPIC, positions))] : []
+    /** @type {import('./manifest.js').JobFile[]} */ let jobFiles = []
+    const saveQueues = async () => {
+      const [result, { storedAs }] = [await save(JOURNAL_TOPIC, positions), cluster[QUEUE_LINK]]
+      const zipBytes = isStreamed ? undefined : zip.size
+      if (storedAs) jobFiles = await saveJobFiles(storedAs, add, { signal, zipBytes, unreadable })
+      return result
+    }
+    const results = ids.has(JOURNAL_TOPIC) ? [await holdQueues('pause', saveQueues)] : []
     const listed = await admin.listTopics()
     checkNoRestore(listed)
     const names = listed.filter((topic) => topic !== SCHEMAS_TOPIC).sort()
@@ -151,6 +161,7 @@ function saveCluster(cluster, given, holdQueues) {
       groups,
       positions: positions.within(saved),
       missing,
+      jobFiles,
       ...(outlasted.length > 0 && { outlasted }),
     }
     const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, ...contents })
@@ -189,6 +200,13 @@ function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
       )
     return { entry, ...found }
   })
+}
+
+/** A file that the browser has lost fails only its own job. @param {string} what @param {unknown} error @param {true} [isAll] */
+function unreadable(what, error, isAll) {
+  if (isAll)
+    throw new KafkaJSError(coded('storedUnreadable', "{name} can't be read: {cause}", { name: what, cause: error }))
+  console.warn(`tabmq: the snapshot lacks the file of ${what}, which can't be read: ${messageOf(error)}`)
 }
 
 /** A part of a restore must not be saved as a whole. @param {string[]} names of the topics */

@@ -13,11 +13,15 @@ const PATIENCE_S = 60
 
 /** @typedef {import('./frames.js').Request} Request */
 /** @typedef {import('./frames.js').Delivery} Delivery */
-/** `isRepeat`: an earlier connection may have carried it out. @typedef {{ ok: boolean, jobs: Delivery[], isRepeat?: boolean }} Reply */
+/** What comes before the reply. @typedef {{ jobs: Delivery[], rows: import('./frames.js').Row[], total: number, ids: string[] }} Parts */
+/** `isRepeat`: an earlier connection may have carried it out. @typedef {{ ok: boolean, parts: Parts, isRepeat?: boolean }} Reply */
 /**
- * @typedef {{ request: Request, body?: import('./data.js').Body, sentBytes: number, jobs: Delivery[], isRepeat?: boolean,
+ * @typedef {{ request: Request, body?: import('./data.js').Body, sentBytes: number, parts: Parts, isRepeat?: boolean,
  *   isObsolete?: () => boolean, resolve: (reply: Reply) => void, reject: (error: Error) => void }} Call
  */
+
+/** @type {Parts} */
+const NO_PARTS = { jobs: [], rows: [], total: 0, ids: [] }
 
 export class Connection {
   #link
@@ -38,9 +42,10 @@ export class Connection {
   #linkClosed = () => this.#end(messageOf(this.#link.closed.reason))
 
   /**
-   * @param {import('../messages.js').JobsLink} link @param {{ name: string, note: string }} hello note: the client's name
-   * @param {{ opened: () => void, lost?: () => void, refused?: (reason: string) => void, job?: (job: Delivery) => void,
-   *   counts?: (counts: number[]) => void }} on
+   * @param {import('../messages.js').JobsLink} link
+   * @param {() => { name: string, note: string, listens?: boolean }} hello note: the client's name
+   * @param {{ opened: () => void, lost?: () => void, refused?: (reason: string) => void,
+   *   heard: (news: import('./frames.js').News) => void }} on
    */
   constructor(link, hello, on) {
     link.closed.throwIfAborted()
@@ -60,24 +65,32 @@ export class Connection {
    * @param {() => boolean} [isObsolete] asked before each attempt to send it @returns {Promise<Reply>}
    */
   call(request, body, isObsolete) {
-    if (this.#ending) return Promise.reject(this.error(request, this.#ending))
     return new Promise((resolve, reject) => {
+      this.checkOpen(request)
       request.call = ++this.#lastCall
-      this.#calls.set(request.call, { request, body, isObsolete, sentBytes: 0, jobs: [], resolve, reject })
+      this.#calls.set(request.call, { request, body, isObsolete, sentBytes: 0, parts: NO_PARTS, resolve, reject })
       this.#watchdog ??= setInterval(() => this.#tick(), 1000)
       this.#send()
     })
   }
 
+  /** @param {Request} request */
+  checkOpen(request) {
+    if (this.#ending) throw this.error(request, this.#ending)
+  }
+
   /** Sends a request that has no reply, if there is a connection. @param {Request} request */
   post(request) {
-    if (this.#isOpen) this.#stream?.write(headOf(request, 0))
+    if (!this.#isOpen) return
+    this.#stream?.write(headOf(request, 0))
+    // A handler may go on computing.
+    if (request.op === 'progress') this.#stream?.flush()
   }
 
   /** @param {Request} request @param {string} reason */
   error({ op }, reason) {
-    const action = ['add', 'retry', 'remove'].includes(op) ? `${op} a job of` : 'use the jobs'
-    const message = `Could not ${action} '${this.#hello.name}': ${reason}`
+    const action = ['add', 'retry', 'remove', 'cancel'].includes(op) ? `${op} a job of` : 'use the jobs'
+    const message = `Could not ${action} '${this.#hello().name}': ${reason}`
     return this.#link.restored({ name: 'KafkaJSNonRetriableError', message, retriable: false })
   }
 
@@ -98,15 +111,19 @@ export class Connection {
       closed: () => stream === this.#stream && this.#drop(),
     })
     this.#stream = stream
-    stream.write(headOf({ op: 'open', version: VERSION, ...this.#hello }, 0))
+    stream.write(headOf({ op: 'open', version: VERSION, ...this.#hello() }, 0))
   }
 
   /** @param {import('./frames.js').Response} response */
   #heard(response) {
     if (response.type === 'ping') return this.post({ op: 'pong' })
-    if (response.type === 'counts') return this.#on.counts?.(response.counts)
+    if (!('call' in response) || (response.type === 'job' && response.call === 0)) return this.#on.heard(response)
     const call = this.#calls.get(response.call)
-    if (response.type === 'job') return response.call === 0 ? this.#on.job?.(response) : call?.jobs.push(response)
+    if (response.type !== 'reply' && response.type !== 'refusal') {
+      if (!call) return
+      if (call.parts === NO_PARTS) call.parts = { ...NO_PARTS, jobs: [] }
+      return response.type === 'job' ? call.parts.jobs.push(response) : Object.assign(call.parts, response)
+    }
     if (call) {
       this.#settle(call, response.type === 'reply' ? response.ok : response.reason)
       this.#send()
@@ -152,11 +169,11 @@ export class Connection {
   }
 
   /** @param {Call} call @param {boolean | string} result or the reason of a failure */
-  #settle({ request, sentBytes, jobs, isRepeat, resolve, reject }, result) {
+  #settle({ request, sentBytes, parts, isRepeat, resolve, reject }, result) {
     this.#calls.delete(Number(request.call))
     this.#sentBytes -= sentBytes
     this.#silentSeconds = 0
-    if (typeof result === 'boolean') resolve({ ok: result, jobs, isRepeat })
+    if (typeof result === 'boolean') resolve({ ok: result, parts, isRepeat })
     else reject(this.error(request, isRepeat ? `${result}. The call may still have taken effect` : result))
     if (this.#calls.size === 0) this.#drained?.()
   }
@@ -175,7 +192,7 @@ export class Connection {
     this.#isOpen = false
     this.#sentBytes = 0
     for (const call of this.#calls.values()) {
-      if (call.sentBytes > 0) Object.assign(call, { sentBytes: 0, jobs: [], isRepeat: true })
+      if (call.sentBytes > 0) Object.assign(call, { sentBytes: 0, parts: NO_PARTS, isRepeat: true })
       // The next server may give a delivery's tag to another job.
       if (call.request.op !== 'failed') call.request.tag = 0
     }

@@ -1,26 +1,80 @@
 // A job's data as the body of a message. Plain JSON stays JSON. Otherwise the body has a line of JSON with `null` for
-// each attachment, a line that lists the attachments, and their bytes.
-import { TabmqOptionError, asBytes, tagOf } from '../base/index.js'
+// each attachment, a line that lists the attachments, and their bytes. Files come last, and may be stored apart (files.js).
+import { TabmqOptionError, asBytes, messageOf, tagOf } from '../base/index.js'
+import { HttpResponse } from '../outbox/index.js'
 
 const WITH_ATTACHMENTS = 'application/vnd.tabmq.job'
 /** The queue server's limit. It is checked here too, so that a huge file is not read first. */
-const BYTES_MAX = 16 << 20
+export const BYTES_MAX = 16 << 20
+/** Of files that are stored apart. Below the first, a row would cost more than it saves. */
+const [FILE_BYTES_MIN, FILE_BYTES_MAX] = [16 << 10, 1 << 30]
+const RESULT_BYTES_MAX = 1 << 20
 const DEPTH_MAX = 100
 const NEWLINE = 10
 const VIEW = /^((Big)?(Int|Uint|Float)\d+(Clamped)?Array|DataView)$/
 
 /** @typedef {{ path: string[], kind: string, size: number, type?: string, name?: string, lastModified?: number }} Attachment */
-/** @typedef {{ contentType: string, parts: (Uint8Array | Blob)[], size: number }} Body */
+/** @typedef {{ parts: (Uint8Array | Blob)[], size: number }} Body */
+/** The files, and the body without them. @typedef {{ body: Body, blobs: Blob[] }} Apart */
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-/** Copies bytes, because the caller may change them. Blobs are read later. @param {unknown} data @returns {Body} */
-export function encode(data) {
-  /** @type {Attachment[]} */ const attachments = []
-  /** @type {Body['parts']} */ const parts = []
+/**
+ * Copies bytes, because the caller may change them. Blobs are read later.
+ * @param {unknown} data @param {boolean} storesFiles @returns {Body & { contentType: string, apart?: Apart }}
+ */
+export function encode(data, storesFiles) {
+  if (data === undefined) throw new TabmqOptionError('data', 'is missing')
+  const { json, views, files } = split(data, 'data')
+  const all = [...views, ...files].map(([attachment]) => attachment)
+  const head = encoder.encode(all.length > 0 ? `${json}\n${JSON.stringify(all)}\n` : json)
+  const [viewBytes, fileBytes] = [views, files].map((some) => some.reduce((sum, [{ size }]) => sum + size, 0))
+  const [isApart, size] = [storesFiles && fileBytes >= FILE_BYTES_MIN, head.length + viewBytes + fileBytes]
+  const inBody = isApart ? size - fileBytes : size
+  if (isApart && fileBytes > FILE_BYTES_MAX)
+    throw new TabmqOptionError('data', `has files of ${fileBytes} bytes, but a job's can have at most 1 GiB`)
+  if (inBody > BYTES_MAX) {
+    const more = storesFiles ? ', besides Blobs and Files' : fileBytes > 0 ? ', unless its cluster is on IndexedDB' : ''
+    throw new TabmqOptionError('data', `has ${inBody} bytes, but a job can have at most ${BYTES_MAX} (16 MiB)${more}`)
+  }
+  const [parts, blobs] = [[head, ...views.map(([, bytes]) => new Uint8Array(bytes))], files.map(([, file]) => file)]
+  return {
+    contentType: all.length > 0 ? WITH_ATTACHMENTS : 'application/json',
+    parts: [...parts, ...blobs],
+    size,
+    apart: isApart ? { body: { parts, size: inBody }, blobs } : undefined,
+  }
+}
+
+/**
+ * A handler may return anything, so a result that can't be sent does not fail its job. The note says why it can't.
+ * @param {unknown} result @returns {{ body?: Body, note?: string }}
+ */
+export function encodeResult(result) {
+  try {
+    if (result === undefined || isResponse(result)) return {}
+    const { json, views, files } = split(result, 'result')
+    if (views.length + files.length > 0) return { note: 'result: must be JSON, without bytes and files' }
+    const bytes = encoder.encode(json)
+    if (bytes.length <= RESULT_BYTES_MAX) return { body: { parts: [bytes], size: bytes.length } }
+    return { note: `result: has ${bytes.length} bytes, but can have at most ${RESULT_BYTES_MAX} (1 MiB)` }
+  } catch (error) {
+    // The server takes no lone surrogates.
+    return { note: decoder.decode(encoder.encode(messageOf(error).slice(0, 1000))) }
+  }
+}
+
+/** A parsed body may have a `status`, too. @param {unknown} value */
+const isResponse = (value) =>
+  HttpResponse.of(value) && ('headers' in Object(value) || 'getResponseHeader' in Object(value))
+
+/** The JSON of a value, and its attachments. @param {unknown} root @param {string} name of it, for errors */
+function split(root, name) {
+  /** @type {[Attachment, Uint8Array][]} */ const views = []
+  /** @type {[Attachment, Blob][]} */ const files = []
   /** @type {string[]} */ const path = []
-  const refuse = (/** @type {string} */ why) => new TabmqOptionError(['data', ...path.slice(0, 10)].join('.'), why)
+  const refuse = (/** @type {string} */ why) => new TabmqOptionError([name, ...path.slice(0, 10)].join('.'), why)
 
   /** @param {unknown} value @returns {unknown} */
   function plain(value) {
@@ -30,8 +84,9 @@ export function encode(data) {
       const file = /** @type {File} */ (value)
       const { size, type, name, lastModified } = file
       const facts = bytes ? { size: bytes.length } : { size, type, name, lastModified }
-      attachments.push({ path: [...path], kind: globalThis.Buffer?.isBuffer(value) ? 'Buffer' : kind, ...facts })
-      parts.push(bytes ?? file)
+      const attachment = { path: [...path], kind: globalThis.Buffer?.isBuffer(value) ? 'Buffer' : kind, ...facts }
+      if (bytes) views.push([attachment, bytes])
+      else files.push([attachment, file])
       return null
     }
     if (path.length >= DEPTH_MAX) throw refuse(`contains itself, or has more than ${DEPTH_MAX} levels`)
@@ -39,7 +94,9 @@ export function encode(data) {
     if (Array.isArray(value)) return value.map((item, at) => below(String(at), item))
     if (kind === 'Object')
       return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, below(key, item)]))
-    throw refuse(`must be JSON, bytes, a Blob or a File, not ${kind === 'Number' ? value : kind}`)
+    throw refuse(
+      `must be JSON${name === 'data' ? ', bytes, a Blob or a File' : ''}, not ${kind === 'Number' ? value : kind}`,
+    )
   }
 
   /** @param {string} key @param {unknown} value */
@@ -50,23 +107,25 @@ export function encode(data) {
     return result
   }
 
-  if (data === undefined) throw refuse('is missing')
-  const json = JSON.stringify(plain(data) ?? null)
-  const head = encoder.encode(parts.length > 0 ? `${json}\n${JSON.stringify(attachments)}\n` : json)
-  const size = attachments.reduce((sum, { size }) => sum + size, head.length)
-  if (size > BYTES_MAX) throw refuse(`has ${size} bytes, but a job can have at most ${BYTES_MAX} (16 MiB)`)
-  const copies = parts.map((part) => (ArrayBuffer.isView(part) ? new Uint8Array(part) : part))
-  return { contentType: parts.length > 0 ? WITH_ATTACHMENTS : 'application/json', parts: [head, ...copies], size }
+  return { json: JSON.stringify(plain(root) ?? null), views, files }
 }
 
-/** Throws if the message is no job. @param {string} contentType @param {Uint8Array} body @returns {unknown} */
-export function decode(contentType, body) {
+/**
+ * Throws if the message is no job.
+ * @param {string} contentType @param {Uint8Array} body @param {Blob} [files] if they are stored apart @returns {unknown}
+ */
+export function decode(contentType, body, files) {
   if (contentType !== WITH_ATTACHMENTS) return JSON.parse(decoder.decode(body))
-  let at = 0
+  let [at, filesAt] = [0, 0]
   const line = () => JSON.parse(decoder.decode(body.subarray(at, (at = body.indexOf(NEWLINE, at) + 1))))
   const root = { data: line() }
   for (const attachment of /** @type {Attachment[]} */ (line())) {
-    const value = revived(attachment, body.subarray(at, (at += attachment.size)))
+    const { kind, size } = attachment
+    const isApart = files && (kind === 'Blob' || kind === 'File')
+    const value = revived(
+      attachment,
+      isApart ? files.slice(filesAt, (filesAt += size)) : body.subarray(at, (at += size)),
+    )
     let [holder, key] = [Object(root), 'data']
     for (const next of attachment.path) {
       ;[holder, key] = [holder[key], next]
@@ -74,17 +133,18 @@ export function decode(contentType, body) {
     }
     holder[key] = value
   }
-  if (at !== body.length) throw new Error('The attachments have the wrong size')
+  if (at !== body.length || (files?.size && filesAt !== files.size))
+    throw new Error('The attachments have the wrong size')
   return root.data
 }
 
-/** @param {Attachment} attachment @param {Uint8Array} bytes */
+/** @param {Attachment} attachment @param {Uint8Array | Blob} bytes */
 function revived({ kind, type, name = '', lastModified }, bytes) {
   const parts = [/** @type {BlobPart} */ (bytes)]
   // In Bun, a File has the tag of a Blob.
   if (kind === 'File' || name) return new File(parts, name, { type, lastModified })
   if (kind === 'Blob') return new Blob(parts, { type })
-  const { buffer } = new Uint8Array(bytes)
+  const { buffer } = new Uint8Array(/** @type {Uint8Array} */ (bytes))
   if (kind === 'Buffer') return globalThis.Buffer?.from(buffer) ?? new Uint8Array(buffer)
   return VIEW.test(kind) ? new (Reflect.get(globalThis, kind))(buffer) : buffer
 }

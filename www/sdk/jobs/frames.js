@@ -1,15 +1,20 @@
 // The frames of src/queue-server/jobs/frame.rs.
 
-export const VERSION = 1
+export const VERSION = 2
 const LENGTHS_BYTES = 8
 
 /**
- * @typedef {{ op: string, call?: number, version?: number, name?: string, id?: string, tag?: number, count?: number,
- *   delay?: number, note?: string, contentType?: string, isRepeat?: boolean }} Request
- * @typedef {{ type: 'job', call: number, id: string, tag: number, contentType: string, options: string | null,
- *   failure: string | null, interruptions: number, body: Uint8Array }} Delivery
- * @typedef {Delivery | { type: 'reply', call: number, ok: boolean } | { type: 'refusal', call: number, reason: string }
- *   | { type: 'counts', counts: number[] } | { type: 'ping' }} Response
+ * @typedef {{ op: string, call?: number, version?: number, name?: string, id?: string, ids?: string[], tag?: number,
+ *   added?: number, state?: number, known?: number[], count?: number, delay?: number, note?: string, contentType?: string,
+ *   files?: string, isRepeat?: boolean, listens?: boolean }} Request
+ * @typedef {{ type: 'job', call: number, id: string, tag: number, added: number, contentType: string, files?: string,
+ *   options: string | null, failure: string | null, interruptions: number, body: Uint8Array }} Delivery
+ * @typedef {[added: number, message: number, state: number, progress: string]} Row
+ * @typedef {Delivery | { type: 'counts', counts: number[] } | { type: 'cancelled', tag: number }
+ *   | { type: 'progress', id: string, note: string } | { type: 'done', id: string, note: string, body: Uint8Array }} News
+ * @typedef {News | { type: 'reply', call: number, ok: boolean } | { type: 'refusal', call: number, reason: string }
+ *   | { type: 'rows', call: number, rows: Row[], total: number } | { type: 'unused', call: number, ids: string[] }
+ *   | { type: 'ping' }} Response
  */
 
 const encoder = new TextEncoder()
@@ -43,7 +48,7 @@ export function frameReader(take) {
       needed = bodyAt + lengths.getUint32(4)
       if (rest.length < needed) break
       const response = JSON.parse(decoder.decode(rest.subarray(LENGTHS_BYTES, bodyAt)))
-      if (response.type === 'job') response.body = rest.subarray(bodyAt, needed)
+      if (response.type === 'job' || response.type === 'done') response.body = rest.subarray(bodyAt, needed)
       rest = rest.subarray(needed)
       take(response)
     }

@@ -1,81 +1,100 @@
 // The object that `openJobs` gives.
-import { INT_MAX, JOBS_LINK, QUEUE_LINK, TabmqOptionError, check, flattened, whole } from '../base/index.js'
+import { JOBS_LINK, QUEUE_LINK, TabmqOptionError, check, messageOf } from '../base/index.js'
 import { Store } from '../outbox/index.js'
+import { persist, randomText } from '../platform/index.js'
 import { Connection } from './connection.js'
-import { decode, encode } from './data.js'
-import { fieldsOf } from './frames.js'
-import { DEFAULTS, WORK_RULES, jobRules } from './options.js'
+import { BYTES_MAX, encode } from './data.js'
+import { attemptsIn, errorIn } from './failure.js'
+import { Files } from './files.js'
+import { LiveList, contentsOf, loadRows } from './list.js'
+import { ID, LIMIT, LIST_RULES, OPEN_RULES, WORK_RULES, checked, jobRules } from './options.js'
 import { JobWorker } from './worker.js'
 
 const NAME = /^[\p{L}\p{N}._:-]{1,60}$/u
-const ID = /^[^\p{Surrogate}]{1,1000}$/u
 /** The most failed jobs of one request. */
 const PAGE_COUNT = 200
+const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
 
 /** What each call takes and gives is declared there. @typedef {import('../jobs.js').Jobs} Api */
 /** @typedef {import('../messages.js').JobsLink} Link */
+/** @typedef {import('./frames.js').Request} Request */
+/** @typedef {import('./connection.js').Reply} Reply */
 
 export class Jobs {
   #link
   #rules
   #connection
-  #counts = new Store({ waiting: 0, delayed: 0, active: 0, failed: 0 })
+  #files
+  #counts = new Store({ ...NONE })
   /** @type {Set<JobWorker>} */ #workers = new Set()
-  /** `randomUUID` needs https. */
-  #idPrefix = Array.from(crypto.getRandomValues(new Uint32Array(3)), (n) => n.toString(36).padStart(7, '0')).join('')
+  /** Those that have listeners. @type {Set<LiveList>} */ #lists = new Set()
+  /** @type {Set<{ name: string, listener: Function }>} */ #listeners = new Set()
+  /** Resolves when the earlier calls are with the connection. @type {Promise<unknown>} */ #sent = Promise.resolve()
+  #idPrefix = randomText()
   #lastId = 0
   /** @type {Promise<void> | undefined} */ #closing
+  #unlisten
   getSnapshot = this.#counts.getSnapshot
   subscribe = this.#counts.subscribe
 
   /**
-   * @param {unknown} source @param {unknown} name @param {unknown} defaults
+   * @param {unknown} source @param {unknown} name @param {unknown} given
    * @param {(cluster: unknown) => Promise<unknown>} openQueues
    */
-  static async open(source, name, defaults, openQueues) {
+  static async open(source, name, given, openQueues) {
     /** @type {Link | undefined} */
     const link = Object(Object(source)[QUEUE_LINK] ? await openQueues(source) : source)[JOBS_LINK]
     if (!link) throw new TabmqOptionError('cluster', 'must be what createCluster, openQueues or clientOf has given')
-    const jobs = checked(link, () => {
-      if (typeof name === 'string' && NAME.test(name)) return new Jobs(link, name, check(defaults, jobRules(DEFAULTS)))
+    const options = checked(link, () => {
+      if (typeof name === 'string' && NAME.test(name)) return check(given, OPEN_RULES)
       throw new TabmqOptionError('name', 'must be 1 to 60 letters, digits, dots, colons, dashes or underscores')
     })
+    options.signal?.throwIfAborted()
+    const jobs = new Jobs(link, String(name), options)
     try {
       await jobs.counts()
+      options.signal?.throwIfAborted()
     } catch (error) {
       await jobs.close()
       throw error
     }
+    // Not awaited: the browser may ask the user, who need not answer.
+    if (link.storedAs && options.persist) void persist()
     return jobs
   }
 
-  /** @param {Link} link @param {string} name @param {typeof DEFAULTS} defaults */
-  constructor(link, name, defaults) {
+  /** @param {Link} link @param {string} name @param {import('./options.js').Defaults & { signal?: AbortSignal }} options */
+  constructor(link, name, { signal, ...defaults }) {
     this.name = name
     this.#link = link
-    this.#rules = jobRules(defaults)
-    this.#connection = new Connection(
-      link,
-      { name, note: name },
-      {
-        opened: () => this.#watchCounts(),
-        counts: ([waiting, delayed, active, failed]) => {
-          const counts = { waiting, delayed, active, failed }
-          if (JSON.stringify(counts) !== JSON.stringify(this.getSnapshot())) this.#counts.set(counts)
-        },
-      },
-    )
+    this.#rules = { ...jobRules(defaults), id: ID }
+    this.#connection = new Connection(link, () => ({ name, note: name, listens: this.#listens }), {
+      opened: () => this.#opened(),
+      heard: (news) => this.#heard(news),
+    })
+    this.#files = link.storedAs ? new Files(link.storedAs, name, this.#connection) : undefined
+    const close = () => this.close()
+    const ended = () => {
+      if (!link.isDeleted?.()) return
+      this.#setCounts(NONE)
+      for (const list of this.#lists) list.show([])
+    }
+    signal?.addEventListener('abort', close)
+    link.closed.addEventListener('abort', ended)
+    this.#unlisten = () => {
+      signal?.removeEventListener('abort', close)
+      link.closed.removeEventListener('abort', ended)
+    }
   }
 
   /** @type {Api['add']} */
   async add(data, options = {}) {
-    const { delay, ...stored } = checked(this.#link, () => check(options, this.#rules))
-    const body = checked(this.#link, () => encode(data))
-    const id = `${this.#idPrefix}-${++this.#lastId}`
-    await this.#connection.call(
-      { op: 'add', id, delay, note: JSON.stringify(stored), contentType: body.contentType },
-      body,
-    )
+    const { id: own, delay, ...stored } = checked(this.#link, () => check(options, this.#rules))
+    const body = checked(this.#link, () => encode(data, Boolean(this.#files)))
+    const id = own ?? `${this.#idPrefix}-${++this.#lastId}`
+    const [note, isRepeat] = [JSON.stringify(stored), own !== undefined]
+    const request = { op: 'add', id, delay, note, contentType: body.contentType, isRepeat }
+    await (body.apart ? this.#addWithFiles(request, body, body.apart) : this.#call(request, body))
     return id
   }
 
@@ -92,20 +111,51 @@ export class Jobs {
     return worker
   }
 
+  /** @type {Api['list']} */
+  async list(options = {}) {
+    const which = checked(this.#link, () => check(options, LIST_RULES))
+    return (await loadRows((request) => this.#call(request), this.#files, which)).map(({ job }) => job)
+  }
+
+  /** @type {Api['watch']} */
+  watch(options = {}) {
+    const which = checked(this.#link, () => check(options, LIST_RULES))
+    const isOver = () => this.#closing || this.#link.closed.aborted
+    /** @type {LiveList} */
+    const list = new LiveList(
+      // Not behind the files that are being stored, so that each appears when it is.
+      (earlier) =>
+        loadRows((request) => this.#connection.call(request), this.#files, which, earlier).then(
+          (rows) => (isOver() ? undefined : rows),
+          (error) => (isOver() ? undefined : Promise.reject(error)),
+        ),
+      (isWatched) => this.#toggle(this.#lists, list, isWatched),
+    )
+    return list
+  }
+
+  /** @param {string} name @param {(event: never) => void} listener */
+  on(name, listener) {
+    checked(this.#link, () => {
+      if (name !== 'done' && name !== 'progress') throw new TabmqOptionError('name', "must be 'done' or 'progress'")
+      if (typeof listener !== 'function') throw new TabmqOptionError('listener', 'must be a function')
+    })
+    const one = { name, listener }
+    this.#toggle(this.#listeners, one, true)
+    return () => this.#toggle(this.#listeners, one, false)
+  }
+
   /** @type {Api['failed']} */
   async failed(options = {}) {
-    const { limit = Infinity } = checked(this.#link, () => check(options, { limit: whole(0, INT_MAX) }))
+    const { limit = Infinity } = checked(this.#link, () => check(options, { limit: LIMIT }))
     // Workers may keep adding to the list.
     const count = Math.min(limit, (await this.counts()).failed)
     const all = []
     for (let tag = 0; all.length < count;) {
-      const { jobs } = await this.#connection.call({
-        op: 'failed',
-        tag,
-        count: Math.min(PAGE_COUNT, count - all.length),
-      })
+      const { jobs } = (await this.#call({ op: 'failed', tag, count: Math.min(PAGE_COUNT, count - all.length) })).parts
       if (jobs.length === 0) break
-      all.push(...jobs.map(failedJob))
+      for (const [{ id, failure }, { data }] of await contentsOf(jobs, this.#files))
+        all.push({ id, error: errorIn(failure), attempts: attemptsIn(failure), data })
       tag = jobs[jobs.length - 1].tag
     }
     return all
@@ -121,15 +171,27 @@ export class Jobs {
     return this.#change('remove', id)
   }
 
+  /** @type {Api['cancel']} */
+  cancel(id) {
+    return this.#change('cancel', id)
+  }
+
+  async clear() {
+    await this.#call({ op: 'clear' })
+    await this.#files?.collect()
+  }
+
   async counts() {
-    await this.#connection.call({ op: 'counts' })
+    await this.#call({ op: 'counts' })
     return { ...this.getSnapshot() }
   }
 
   close() {
-    return (this.#closing ??= Promise.all([...this.#workers].map((worker) => worker.close())).then(() =>
-      this.#connection.close(),
-    ))
+    return (this.#closing ??= Promise.all([...this.#workers].map((worker) => worker.close()))
+      .then(() => this.#sent)
+      .then(() => this.#files?.collected)
+      .then(() => this.#connection.close())
+      .then(this.#unlisten))
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
@@ -141,39 +203,92 @@ export class Jobs {
     return 'Jobs'
   }
 
-  /** @returns {void} */
-  #watchCounts() {
-    this.#connection.post({ op: 'counts' })
+  get #listens() {
+    return this.#lists.size + this.#listeners.size > 0
   }
 
-  /** @param {string} op @param {string} id */
+  /** @template T @param {Set<T>} set @param {T} item @param {boolean} isIn */
+  #toggle(set, item, isIn) {
+    set[isIn ? 'add' : 'delete'](item)
+    this.#connection.post({ op: 'listen', listens: this.#listens })
+  }
+
+  /** @returns {void} */
+  #opened() {
+    this.#connection.post({ op: 'listen', listens: this.#listens })
+    this.#connection.post({ op: 'counts' })
+    this.#files?.collect()
+  }
+
+  /** @param {import('./frames.js').News} news */
+  #heard(news) {
+    if (news.type === 'counts') {
+      const [waiting, delayed, active, failed] = news.counts
+      this.#setCounts({ waiting, delayed, active, failed })
+    }
+    if (news.type === 'progress') this.#emit('progress', { id: news.id, progress: Number(news.note) })
+    if (news.type === 'done') this.#emit('done', doneEvent(news))
+    for (const list of this.#lists) list.refresh()
+  }
+
+  /** @param {typeof NONE} counts */
+  #setCounts(counts) {
+    if (JSON.stringify(counts) !== JSON.stringify(this.getSnapshot())) this.#counts.set(counts)
+  }
+
+  /** An error of one listener stops neither the others nor the connection. @param {string} name @param {object} event */
+  #emit(name, event) {
+    for (const one of this.#listeners)
+      if (one.name === name) queueMicrotask(() => this.#listeners.has(one) && one.listener(event))
+  }
+
+  /** Calls keep their order, although storing files takes time. @param {Request} request @param {import('./data.js').Body} [body] */
+  #call(request, body) {
+    return this.#sent.then(() => this.#connection.call(request, body))
+  }
+
+  /** @param {Request & { id: string }} request @param {import('./data.js').Body} whole @param {import('./data.js').Apart} apart */
+  async #addWithFiles(request, whole, { body, blobs }) {
+    const [{ id }, connection, earlier] = [request, this.#connection, this.#sent]
+    const files = /** @type {Files} */ (this.#files)
+    /** @type {(value?: unknown) => void} */ let letNextGo = () => {}
+    this.#sent = new Promise((resolve) => (letNextGo = resolve))
+    try {
+      await earlier
+      connection.checkOpen(request)
+      // This saves the copy, for which there may be no room.
+      if (request.isRepeat && (await files.has(id)) && !(await connection.call({ op: 'probe', id })).ok) return
+      await files.add(id, blobs, (stored) => {
+        letNextGo()
+        if ('token' in stored) return connection.call({ ...request, files: stored.token }, body)
+        if (stored.error.name === 'QuotaExceededError') throw connection.error(request, 'the storage is full')
+        // Safari stores no Blobs in a private window.
+        if (whole.size <= BYTES_MAX && stored.error.name !== 'TimeoutError') return connection.call(request, whole)
+        throw connection.error(request, `its file can't be read or stored: ${messageOf(stored.error)}`)
+      })
+    } catch (error) {
+      files.collect(id)
+      throw error
+    } finally {
+      letNextGo()
+    }
+  }
+
+  /** @param {'retry' | 'remove' | 'cancel'} op @param {string} id */
   async #change(op, id) {
     checked(this.#link, () => {
-      if (typeof id !== 'string' || !ID.test(id)) throw new TabmqOptionError('id', "must be a job's id")
+      if (id === undefined || !ID.check(id)) throw new TabmqOptionError('id', "must be a job's id")
     })
-    const { ok, isRepeat } = await this.#connection.call({ op, id })
-    if (ok || !isRepeat) return ok
+    const { ok, isRepeat } = await this.#call({ op, id })
+    if (op !== 'retry') this.#files?.collect(id)
+    // After `cancel`, the job is gone in any case.
+    if (ok || !isRepeat || op === 'cancel') return ok
     throw this.#connection.error({ op }, 'the queue server has restarted. The call may still have taken effect')
   }
 }
 
-/** This bundle has copies of the error classes. A program checks for those of 'tabmq'. @template T @param {Link} link @param {() => T} work */
-function checked(link, work) {
-  try {
-    return work()
-  } catch (error) {
-    throw error instanceof TabmqOptionError ? link.restored(flattened(error)) : error
-  }
-}
-
-/** @param {import('./frames.js').Delivery} delivery @returns {import('../jobs.js').FailedJob} */
-function failedJob({ id, contentType, body, failure }) {
-  const { attempts = 0, name = 'Error', message = 'The job has become a dead letter', stack } = fieldsOf(failure)
-  const error = Object.assign(new Error(String(message)), { name, stack: stack || `${name}: ${message}` })
-  const job = { id, error, attempts: Number(attempts) }
-  try {
-    return { ...job, data: decode(contentType, body) }
-  } catch {
-    return { ...job, data: body.slice() }
-  }
+/** @param {{ id: string, note: string, body: Uint8Array }} news @returns {import('../jobs.js').JobDone} */
+function doneEvent({ id, note, body }) {
+  if (note) return { id, result: undefined, error: new Error(`The job is done, but its result was dropped. ${note}`) }
+  return { id, result: body.length > 0 ? JSON.parse(new TextDecoder().decode(body)) : undefined }
 }

@@ -1,11 +1,27 @@
 // The options of jobs and workers.
-import { DAY_MS, by, flag, whole } from '../base/index.js'
+import {
+  DAY_MS,
+  INT_MAX,
+  TabmqOptionError,
+  abortSignal,
+  by,
+  check,
+  flag,
+  flattened,
+  oneOf,
+  whole,
+} from '../base/index.js'
+import { fieldsOf } from './frames.js'
 
 const COUNT_MAX = 1e6
+/** In the order of the server's counts. */
+export const STATES = /** @type {const} */ (['waiting', 'delayed', 'active', 'failed'])
 
-export const DEFAULTS = { attempts: 5, backoff: 1000, delay: 0, maxInterruptions: 25 }
+const DEFAULTS = { attempts: 5, backoff: 1000, delay: 0, maxInterruptions: 25 }
 
-/** @param {typeof DEFAULTS} defaults */
+/** @typedef {typeof DEFAULTS} Defaults */
+
+/** @param {Defaults} defaults */
 export const jobRules = (defaults) => ({
   attempts: by(whole(1, COUNT_MAX), defaults.attempts),
   backoff: by(whole(0, DAY_MS), defaults.backoff),
@@ -14,8 +30,42 @@ export const jobRules = (defaults) => ({
   maxInterruptions: by(whole(1, COUNT_MAX), defaults.maxInterruptions),
 })
 
+/** @type {{ note: string | null, options: Defaults }} */
+let last = { note: null, options: DEFAULTS }
+
+/** Throws if they are invalid. Most jobs have those of the one before. @param {string | null} note */
+export function storedOptions(note) {
+  if (note !== last.note) last = { note, options: check(fieldsOf(note), jobRules(DEFAULTS)) }
+  return last.options
+}
+
+export const OPEN_RULES = { ...jobRules(DEFAULTS), persist: by(flag, true), signal: abortSignal }
+
+/** @type {import('../base/options.js').Rule<string | undefined>} */
+export const ID = {
+  check: (v) => v === undefined || (typeof v === 'string' && /^[^\p{Surrogate}]{1,1000}$/u.test(v)),
+  want: 'a text of 1 to 1000 characters',
+}
+
+export const LIMIT = whole(0, INT_MAX)
+export const LIST_RULES = { state: oneOf(...STATES), limit: LIMIT }
+
 export const WORK_RULES = {
   concurrency: by(whole(1, 10000), 1),
   timeout: whole(1, DAY_MS),
   waitWhileOffline: by(flag, false),
+  strictResponses: by(flag, false),
+  signal: abortSignal,
+}
+
+/**
+ * This bundle has copies of the error classes. A program checks for those of 'tabmq'.
+ * @template T @param {import('../messages.js').JobsLink} link @param {() => T} work
+ */
+export function checked(link, work) {
+  try {
+    return work()
+  } catch (error) {
+    throw error instanceof TabmqOptionError ? link.restored(flattened(error)) : error
+  }
 }

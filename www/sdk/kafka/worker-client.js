@@ -7,6 +7,7 @@
 // The worker connects directly to the brokers' workers. The messages on the port are in messages.d.ts.
 import {
   JOBS_LINK,
+  JOURNAL_TOPIC,
   KafkaJSNonRetriableError,
   MESSAGES_VERSION,
   TabmqOptionError,
@@ -26,12 +27,13 @@ const borrowed = new WeakMap()
  * The page's end.
  * @param {{ end: import('./kafka.js').ClusterEnd, module: WebAssembly.Module, connect: (host: string, port: number,
  *   given: MessagePort) => MessagePort | null, ended: (leaves: boolean) => void,
- *   jobs?: () => import('../messages.js').JobsLink | undefined }} parts end: the page's own clients' end of
+ *   jobs?: () => import('../messages.js').JobsLink | undefined, storedAs?: string, isDeleted?: () => boolean }} parts
+ *   end: the page's own clients' end of
  *   the cluster; connect: gives the worker's end of a connection to a broker, and returns a port that reports the
  *   broker's end, or null if the connection itself reports that; ended: the worker is gone, and its
  *   members are to leave their groups, or not
  */
-export function lend({ end: cluster, module, connect, ended, jobs }) {
+export function lend({ end: cluster, module, connect, ended, jobs, storedAs, isDeleted }) {
   const { port1, port2 } = new MessageChannel()
   /** @type {import('../messages.js').To<import('../messages.js').FromLender>} */ const worker = port1
   /** Ports that report when their broker has ended. @type {Map<number, MessagePort>} */
@@ -62,7 +64,7 @@ export function lend({ end: cluster, module, connect, ended, jobs }) {
     }
   }
   const details = { version: MESSAGES_VERSION, servers: cluster.bootstrapServers() }
-  worker.postMessage({ type: 'details', ...details, wasmUrl: wasmUrlOf(module) })
+  worker.postMessage({ type: 'details', ...details, wasmUrl: wasmUrlOf(module), storedAs })
   worker.postMessage({ type: 'hello', ...details, module })
   const unwatch = cluster.onRebalance((group) => worker.postMessage({ type: 'rebalancing', group }))
   /** @type {string | undefined} */ let problem
@@ -71,8 +73,11 @@ export function lend({ end: cluster, module, connect, ended, jobs }) {
     if (text !== problem) worker.postMessage({ type: 'storageProblem', text: (problem = text) })
   }
   tellProblem()
-  const unwatchStorage = cluster.watch?.(({ frequent }) => frequent || tellProblem())
-  const over = () => worker.postMessage({ type: 'over', ...because(cluster.closed.reason) })
+  const unwatchStorage = cluster.watch?.(({ frequent, type, topic }) => {
+    if (type === 'topicDeleted' && topic === JOURNAL_TOPIC) worker.postMessage({ type: 'reset' })
+    if (!frequent) tellProblem()
+  })
+  const over = () => worker.postMessage({ type: 'over', isDeleted: isDeleted?.(), ...because(cluster.closed.reason) })
   if (cluster.closed.aborted) over()
   else cluster.closed.addEventListener('abort', over)
   let isEnded = false
@@ -121,6 +126,8 @@ async function borrow(port) {
   /** @type {import('../messages.js').To<import('../messages.js').ToLender>} */ const lender = port
   let next = 0
   /** @type {string | undefined} */ let storageProblem
+  /** @type {string | undefined} */ let storedAs
+  let [resets, isDeleted] = [0, false]
   /** @type {Promise<{ version?: number, module?: WebAssembly.Module, servers?: string[], wasmUrl?: string }>} */
   const hello = new Promise((resolve) => {
     // A page with an earlier release sends no details, and fails the check of the version.
@@ -131,6 +138,7 @@ async function borrow(port) {
       switch (message.type) {
         case 'details':
           details = message
+          storedAs = message.storedAs
           return
         case 'hello':
           return resolve(message)
@@ -145,7 +153,10 @@ async function borrow(port) {
         case 'rebalancing':
           for (const listener of [...rebalances]) listener(message.group)
           return
+        case 'reset':
+          return resets++
         case 'over':
+          isDeleted = Boolean(message.isDeleted)
           return closing.abort(new KafkaJSNonRetriableError(message.coded ?? String(message.reason)))
       }
     }
@@ -187,6 +198,9 @@ async function borrow(port) {
     connect: () => connect({ type: 'jobs', id: ++next }),
     closed: closing.signal,
     obstacle: () => storageProblem ?? 'the page that lends the cluster must call openJobs too',
+    resets: () => resets,
+    storedAs,
+    isDeleted: () => isDeleted,
     restored,
   }
   const clients = { kafka: (/** @type {any} */ options = {}) => new Kafka(cluster, options), [JOBS_LINK]: jobs }

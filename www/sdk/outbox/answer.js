@@ -1,5 +1,6 @@
 // Decides whether the server has accepted records, by what the program's `send` resolves with or throws. In doubt it has
 // not: a record that is sent twice has an id, and one that is deleted is gone. docs/browser/outbox.md has the rules.
+// Jobs with `strictResponses` follow them too.
 import { KafkaJSError, RejectError, messageOf } from '../base/index.js'
 import { BEGINNING, HttpResponse } from './response.js'
 import { waitOf } from './retry-after.js'
@@ -27,25 +28,34 @@ const SHORT_BYTES = 32
 
 /**
  * Resolves with null if the server has accepted the records.
- * @param {() => unknown} send @param {AbortSignal} signal @returns {Promise<Failure | null>}
+ * @param {() => unknown} send @param {AbortSignal} signal @param {string} [name] of `send`, for errors
+ * @returns {Promise<Failure | null>}
  */
-export async function failureOf(send, signal) {
+export async function failureOf(send, signal, name = 'send') {
   try {
-    return await judge(await send(), signal)
+    return await judge(await send(), signal, name)
   } catch (error) {
     return thrown(error)
   }
 }
 
-/** The longest wait counts, and a refusal only if nothing else has failed. @param {Failure} failure */
-const weight = ({ error, waitMs = 0 }) => (error instanceof RejectError ? -1 : waitMs)
+/** Why a response that looks like a success is none. It leaves the body to the program. @param {unknown} answer */
+export async function doubtAbout(answer) {
+  const response = HttpResponse.of(answer)
+  if (!response || !(response.isRedirected || WITH_PAGE.includes(response.status))) return undefined
+  const signal = new AbortController().signal
+  return (await judgeResponse(response, signal).catch(() => null))?.error.message
+}
 
-/** @param {unknown} answer @param {AbortSignal} signal @returns {Promise<Failure | null>} */
-async function judge(answer, signal) {
+/** The longest wait counts, and a refusal only if nothing else has failed. @param {Failure} failure */
+const weight = ({ error, waitMs = 0 }) => (error.name === 'RejectError' ? -1 : waitMs)
+
+/** @param {unknown} answer @param {AbortSignal} signal @param {string} name @returns {Promise<Failure | null>} */
+async function judge(answer, signal, name) {
   if (isError(answer)) return thrown(answer)
   if (Array.isArray(answer) || answer instanceof Set || answer instanceof Map) {
     // One request for each record, with or without Promise.all.
-    const all = await Promise.all([...answer.values()].map((one) => failureOf(() => one, signal)))
+    const all = await Promise.all([...answer.values()].map((one) => failureOf(() => one, signal, name)))
     return all.flatMap((one) => one ?? []).sort((a, b) => weight(b) - weight(a))[0] ?? null
   }
   const response = HttpResponse.of(answer)
@@ -57,10 +67,10 @@ async function judge(answer, signal) {
   const { status, value, reason, ok, error } = Object(answer)
   // A result of Promise.allSettled.
   if (status === 'rejected' && 'reason' in Object(answer)) return thrown(reason)
-  if (status === 'fulfilled') return judge(value, signal)
+  if (status === 'fulfilled') return judge(value, signal, name)
   if (isError(error)) return thrown(error)
   if (answer !== false && ok !== false) return null
-  return { error: new KafkaJSError(`send resolved with ${answer === false ? 'false' : 'ok: false'}`) }
+  return { error: new KafkaJSError(`${name} resolved with ${answer === false ? 'false' : 'ok: false'}`) }
 }
 
 /** @param {HttpResponse} response @param {AbortSignal} signal @returns {Promise<Failure | null>} */
@@ -110,7 +120,7 @@ function thrown(value) {
 }
 
 /** @param {HttpResponse} response */
-const waitIn = (response) => waitOf(response.header('retry-after'), response.header('date'))
+export const waitIn = (response) => waitOf(response.header('retry-after'), response.header('date'))
 
 /** @param {HttpResponse} response */
 const wordsOf = ({ status, statusText }) => `The server answered ${status} ${statusText}`.trim()

@@ -13,7 +13,12 @@ export class Store {
 
   /** Changes these fields. The snapshot becomes another object, and listeners get it soon. @param {Partial<T>} changes */
   set(changes) {
-    this.#value = { ...this.#value, ...changes }
+    this.replace({ ...this.#value, ...changes })
+  }
+
+  /** @param {T} value */
+  replace(value) {
+    this.#value = value
     for (const listener of this.#listeners) {
       // An error of one listener stops neither the others nor the caller.
       queueMicrotask(() => {
@@ -27,7 +32,7 @@ export class Store {
 
   /**
    * Calls the listener now and after each change.
-   * @param {(value: T) => void} listener @returns {() => void} removes the listener
+   * @param {(value: T) => void} listener @returns {() => boolean} removes the listener
    */
   subscribe = (listener) => {
     // A function of its own, so that a listener can subscribe twice.

@@ -4,7 +4,7 @@ import { JOURNAL_TOPIC, TabmqOptionError, abortSignal, anything, breaks, check, 
 import { openModule, readFolder, storageRule } from '../platform/index.js'
 import { covers, unaccepted } from '../events/index.js'
 import { ZipWriter, checkSize } from '../zip/index.js'
-import { folderOf, joined, written } from '../files/index.js'
+import { folderOf, joined, saveJobFiles, written } from '../files/index.js'
 import { checkOptions } from '../cluster/index.js'
 import { readDatabases } from './databases.js'
 
@@ -68,7 +68,10 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
   const losses = lossesIn(stored.catalog)
   const isOwn = (/** @type {Found['missing'][0]} */ gap) => !losses.some((loss) => covers(loss, { to: null, ...gap }))
   const holes = [...missing.filter(isOwn), ...losses]
-  const manifest = manifestOf({ name, brokers: stored.brokers.length, ...contents }, holes)
+  const mayHaveFiles = !readFolder && contents.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
+  const unreadable = (/** @type {string} */ what, /** @type {unknown} */ error) => stored.failures.set(what, error)
+  const jobFiles = mayHaveFiles ? await saveJobFiles(name, (...file) => zip.add(...file), { signal, unreadable }) : []
+  const manifest = manifestOf({ name, brokers: stored.brokers.length, ...contents, jobFiles }, holes)
   for (const [path, bytes] of Object.entries(manifest)) await zip.add(path, bytes.slice())
   await zip.end()
   for (const [name, cause] of stored.failures)
@@ -114,14 +117,15 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
  * @param {{ topic: string, partition: number, from: number, to?: number | null }[]} holes
  */
 function manifestOf(contents, holes) {
-  if (holes.length === 0) return written(contents)
+  if (holes.length === 0 && !contents.jobFiles?.length) return written(contents)
   const topics = contents.topics.map((topic) => ({ ...topic, inherited: {}, discarded: [] }))
   const missing = holes.map(({ topic, partition, from, to = null }) => ({ topic, partition, from, to }))
   try {
-    return written({ ...contents, topics, missing, salvaged: true })
-  } catch {
+    return written({ ...contents, topics, missing, ...(holes.length > 0 && { salvaged: true }) })
+  } catch (error) {
+    if (holes.length === 0) throw error
     // The holes come from damaged data, and must not cost the records. The report still lists them.
-    return written(contents)
+    return manifestOf(contents, [])
   }
 }
 

@@ -15,7 +15,16 @@ import {
   text,
   whole,
 } from '../base/index.js'
-import { asking, importAmqp, nextTask, persist, serveUi, storageEstimate, storageRule } from '../platform/index.js'
+import {
+  JobFiles,
+  asking,
+  importAmqp,
+  nextTask,
+  persist,
+  serveUi,
+  storageEstimate,
+  storageRule,
+} from '../platform/index.js'
 import { Feed, withMemberPairs } from '../events/index.js'
 import { PortSocket } from '../net/index.js'
 import { BatchReader, Handlers, Kafka, lend, watchRebalances } from '../kafka/index.js'
@@ -342,6 +351,8 @@ export class ClusterTab {
       module,
       connect: (host, port, given) => this.#ownership.connect(host, port, worker, given),
       jobs: () => this.#queueLink.queues?.[JOBS_LINK],
+      storedAs: this.#queueLink.storedAs,
+      isDeleted: this.#queueLink.isDeleted,
       ended: (leavesGroups) => this.#ownership.workerEnded(worker, leavesGroups),
     })
   }
@@ -528,8 +539,13 @@ export class ClusterTab {
     const resume = (/** @type {number} */ id) => this.resume(id)
     this.#reset ??= new Reset(this.#clientEnd, this.model, resume, this.#holdQueues, this.#holdClients)
     this.#endFaults()
+    const { storedAs } = this.#queueLink
+    const jobFiles = storedAs ? new JobFiles(storedAs) : undefined
+    // Later files may be of jobs that are added after the reset.
+    const keys = (await jobFiles?.settledKeys([[]])) ?? []
     const fill = async () => {
       this.#wasReset = true
+      await jobFiles?.delete(keys)
       await this.#ownership.command('resetUsers')
       await createStartTopics(this, this.#startTopics, { replace: true })
       return refill.fill()

@@ -57,17 +57,18 @@ export class Joined {
    * @param {{ port: MessagePort, feed: import('../events/feed.js').Feed, presence: Pick<import('./presence.js').Presence, 'gone'>,
    *   welcomed: (welcome: Extract<FromOwner, { type: 'welcome' }>) => boolean,
    *   ready: (ready: Extract<FromOwner, { type: 'ready' }>) => void,
-   *   queues: import('./queue-router.js').Deliver, ended: (reason: string) => void, mayPause?: boolean }} parts welcomed: returns false if this tab knows a newer
+   *   queues: import('./queue-router.js').Deliver, ended: (reason: string) => void, mayPause?: boolean,
+   *   isBusy?: () => Promise<boolean> }} parts welcomed: returns false if this tab knows a newer
    *   owner; mayPause: an owner that does not answer is waited for, because no other can take its place
    */
-  constructor({ port, feed, presence, mayPause = false, ...on }) {
+  constructor({ port, feed, presence, mayPause = false, isBusy, ...on }) {
     this.#port = port
     this.#owner = port
     this.#feed = feed
     this.#presence = presence
     this.#on = on
     port.onmessage = ({ data, ports }) => this.#heard(data, ports?.[0])
-    this.#beats = mayPause ? null : new Heartbeat(this.#ping, () => this.end('silent'))
+    this.#beats = mayPause ? null : new Heartbeat(this.#ping, () => this.end('silent'), { isBusy })
   }
 
   /** @param {import('../messages.js').FromOwner} message @param {MessagePort} [port] */

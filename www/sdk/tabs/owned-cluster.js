@@ -1,6 +1,7 @@
 // The parts that only the owner has: the brokers, the links with joined tabs, and the router of the queues.
 import { RELOAD_BOTH, TAB_VERSION } from '../base/index.js'
 import { Cluster } from '../cluster/index.js'
+import { tabOf } from './client-hosts.js'
 import { Guests } from './joined-tabs.js'
 import { QueueRouter } from './queue-router.js'
 import { Departed } from './stale-members.js'
@@ -23,7 +24,9 @@ export class Owning {
     this.#tab = tab
     // Pages that join a cluster in Node use the queue server of that process.
     const openQueues = () => tab.loadQueues().then(({ module, tab }) => module.openQueues(tab))
-    this.router = new QueueRouter(tab.host, hold ? undefined : openQueues)
+    const isBusy = async (/** @type {string} */ host) =>
+      'isTabBusy' in tab.presence && tab.presence.isTabBusy(tabOf(host))
+    this.router = new QueueRouter(tab.host, hold ? undefined : openQueues, isBusy)
   }
 
   /**

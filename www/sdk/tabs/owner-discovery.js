@@ -4,6 +4,8 @@ import { Heartbeat } from './heartbeat.js'
 
 /** The time in which an owner that answered must connect to the hub, in ms. */
 const MEET_WAIT_MS = 5000
+/** Leaves the time to take over from a busy owner before `createCluster` gives up. */
+const BUSY_BEATS = 23
 
 /** Why this page or worker can't share a cluster with other tabs; null if it can. */
 export function whyUnshared() {
@@ -61,6 +63,7 @@ export class Search {
         this.stop()
         on.silent()
       },
+      { busyBeats: BUSY_BEATS, isBusy: () => presence.isOwnerBusy() },
     )
   }
 

@@ -88,6 +88,7 @@ export class Ownership {
   /** True if this tab has failed to start a cluster that had nothing stored. */ isNew = false
   /** The reason why the last owner stopped. */
   #reason = 'closed'
+  #isDeleted = false
   #closing = closingForMany()
   /** Set while this tab starts the brokers, which writes to the catalog. It never rejects. @type {Promise<void> | null} */
   #starting = null
@@ -120,6 +121,16 @@ export class Ownership {
 
   get host() {
     return this.#host
+  }
+
+  /** The cluster's name, if it is on IndexedDB. @returns {string | undefined} */
+  get storedAs() {
+    return this.#options.storage === 'indexeddb' ? this.#name : undefined
+  }
+
+  /** True if it was closed because its data is gone. */
+  get isDeleted() {
+    return this.#isDeleted
   }
 
   get module() {
@@ -443,6 +454,7 @@ export class Ownership {
       port,
       feed: this.#feed,
       presence: this.#presence,
+      isBusy: () => this.#presence.isOwnerBusy(),
       welcomed: ({ version, epoch, known }) => {
         if (version !== TAB_VERSION) this.#turnedAway(otherVersion(RELOAD_OTHER))
         if (version !== TAB_VERSION || epoch < this.#epoch) return false
@@ -662,6 +674,7 @@ export class Ownership {
   /** @param {Error} [error] */
   #close(reason = 'closed', error = undefined) {
     if (this.#role === 'closed') return
+    this.#isDeleted = [reason, this.#reason].some((why) => why === 'destroyed' || why === 'storage deleted')
     const hold = this.#owning?.hold
     this.#pool.close()
     this.#search?.stop()
@@ -686,6 +699,7 @@ export class Ownership {
   /** Closes the cluster in all tabs, and deletes its data. */
   async destroy() {
     if (this.#options.storage === 'memory') {
+      this.#reason = 'destroyed'
       this.#close()
       return this.folder?.destroy()
     }

@@ -4,6 +4,7 @@
 //   tabmq/<name>               the owner has it
 //   tabmq/<name>/tab/<id>      each tab has its own for as long as it lives
 //   tabmq/<name>/take over     held while taking over the owner's lock, so that only one tab does
+//   tabmq/<name>/busy          shared by the pages that are running jobs
 //
 // A frozen tab keeps its locks, so heartbeats detect it (heartbeat.js). Tabs that are not connected yet use a
 // BroadcastChannel. Each message also has the tab's `version` (base/versions.js):
@@ -16,7 +17,7 @@
 //   { type: 'handOver', to, tab }        asks the owner to stop; `to` is a list: one page may have it open twice
 //   { type: 'handedOver', to, tab }      the owner has stopped: take its lock
 //   { type: 'destroying', tab }          the data is being deleted: tabs that are between two owners close
-import { TAB_VERSION } from '../base/index.js'
+import { TAB_VERSION, busyLockOf } from '../base/index.js'
 
 /**
  * A lock that this tab has. `stolen` resolves when another tab has taken it.
@@ -56,6 +57,7 @@ async function heldLocks() {
 export class Presence {
   id = crypto.randomUUID()
   #name
+  #busy
   #channel
   /** @type {Hold | null} */ #own = null
   #hasLeft = false
@@ -66,6 +68,7 @@ export class Presence {
    */
   constructor(cluster, heard) {
     this.#name = `tabmq/${cluster}`
+    this.#busy = busyLockOf(cluster)
     this.#channel = new BroadcastChannel(this.#name)
     this.#channel.onmessage = ({ data }) => {
       if (data.to === undefined || [data.to].flat().includes(this.id)) heard(data)
@@ -140,6 +143,23 @@ export class Presence {
     return held
       .filter(({ name, clientId }) => clientId === owner.clientId && name.startsWith(prefix))
       .map(({ name }) => name.slice(prefix.length))
+  }
+
+  /** True if the owner's page is running jobs. */
+  isOwnerBusy() {
+    return this.#isBusy(this.#name)
+  }
+
+  /** @param {string | null} id */
+  isTabBusy(id) {
+    return this.#isBusy(this.#tab(String(id)))
+  }
+
+  /** @param {string} lock that the page holds */
+  async #isBusy(lock) {
+    const held = await heldLocks()
+    const page = held.find(({ name }) => name === lock)?.clientId
+    return held.some(({ name, clientId }) => name === this.#busy && clientId === page)
   }
 
   /** @param {string} id */

@@ -26,6 +26,8 @@ export function queueLink(cluster, feed, ownership) {
       feed.watch(({ type }) => /^owner(Changed|Gone|Failed)$/.test(type) && changed(type === 'ownerChanged')),
     storageProblem: () => feed.model.storageProblem(),
     resets: () => resets,
+    storedAs: 'storedAs' in ownership ? ownership.storedAs : undefined,
+    isDeleted: () => 'isDeleted' in ownership && ownership.isDeleted,
     journal: () => ({ servers: cluster.bootstrapServers() }),
     connect: (host, port, end) => ownership.connect(host, port, worker, end),
     disconnect: () => cluster.closed.aborted || ownership.workerEnded(worker, false),

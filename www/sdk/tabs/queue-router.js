@@ -17,13 +17,16 @@ export class QueueRouter {
   #step = 0
   #own
   #open
+  #isBusy
   #isOpening = false
 
   /**
    * @param {string} own the owner's name
    * @param {(() => Promise<unknown>) | undefined} open opens the queues in the owner. If it is given, no other tab hosts
+   * @param {(tab: string) => Promise<boolean>} [isBusy] true if it is running jobs
    */
-  constructor(own, open) {
+  constructor(own, open, isBusy = async () => false) {
+    this.#isBusy = isBusy
     this.#own = own
     this.#open = open
   }
@@ -106,7 +109,7 @@ export class QueueRouter {
         deliver({ type: 'dropped' })
         this.#leave(host)
       }
-      this.#beats = new Heartbeat(() => deliver({ type: 'ping' }), silent)
+      this.#beats = new Heartbeat(() => deliver({ type: 'ping' }), silent, { isBusy: () => this.#isBusy(host) })
     }
   }
 

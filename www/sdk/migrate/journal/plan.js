@@ -11,7 +11,7 @@ import { withAdmin } from '../admins.js'
 import { missingOn, permission } from '../permissions.js'
 import { QUEUES_CHANGED, onlyInMemory } from './memory.js'
 import { JournalMove } from './move.js'
-import { differenceOf, itemsOf, offsetWarnings, readingsOf, withoutTopics } from './queues.js'
+import { differenceOf, itemsOf, offsetWarnings, readingsOf, withoutFiles, withoutTopics } from './queues.js'
 import { JournalReader } from './reader.js'
 import { checkTopic, configsOf, hasServer, negotiateTopic, partitionsOf } from './topic.js'
 
@@ -85,7 +85,7 @@ class JournalStep {
       return this.#conflict('the source has only a part of it, because a migration to there has not finished')
 
     const readings = await readingsOf(this.#context, from)
-    this.leftOut = [...this.leftOut, ...(await withoutTopics(this.#context, readings))]
+    this.leftOut = [...this.leftOut, ...(await withoutTopics(this.#context, readings)), ...withoutFiles(from)]
     this.warnings = offsetWarnings(from, readings)
     const spec = await this.#planTopic(partitions, missing.length > 0)
     if (!copy) return

@@ -80,6 +80,13 @@ export function withoutTopics(context, readings) {
   })
 }
 
+/** A browser keeps the files of jobs outside the journal. @param {JournalReader} journal @returns {Omission[]} */
+export function withoutFiles(journal) {
+  const { jobsWithFiles } = journal.status()
+  const text = `the files of ${counted(jobsWithFiles, 'job')} are not in it, and would stay behind. Migrate a snapshot, which has them`
+  return jobsWithFiles > 0 ? [{ kind: 'journal', name: JOURNAL_TOPIC, text, losesMessages: true }] : []
+}
+
 /** Nothing in the journal but positions names an offset, unless a user has put one there. @param {JournalReader} journal @param {Reading[]} readings */
 export function offsetWarnings(journal, readings) {
   const streams = readings.filter(({ queue, startsLate }) => queue.kind === 'stream' && startsLate)

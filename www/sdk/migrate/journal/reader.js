@@ -19,7 +19,7 @@ const FOLLOW_MS = 60_000
  *   messages: number }} Queue `topic`: that of a stream, or `x-kafka-topic`
  * @typedef {{ queue: number, partition: number, offset: number, topicId?: string }} Position
  * @typedef {{ lastId: number, isUnused: boolean, isNewer: boolean, hasHoles: boolean, hasOnlyDefaults: boolean,
- *   markers: { name: string, isValid: boolean }[] }} Status
+ *   jobsWithFiles: number, markers: { name: string, isValid: boolean }[] }} Status
  */
 
 /** @param {'source' | 'target'} end */

@@ -49,7 +49,16 @@ export async function countOf(id, backlog) {
  * @param {((message: Message) => string)[]} routers for each, the survey has the exchanges that it chooses
  */
 export async function survey(selection, ends, routers) {
-  const found = { count: 0, largest: 0, expiring: 0, otherUsers: 0, openWireBodies: 0, tooLarge: 0, tooMany: 0 }
+  const found = {
+    count: 0,
+    largest: 0,
+    expiring: 0,
+    otherUsers: 0,
+    openWireBodies: 0,
+    jobFiles: 0,
+    tooLarge: 0,
+    tooMany: 0,
+  }
   const routes = routers.map(() => ({ exchanges: /** @type {Set<string>} */ (new Set()), rerouted: 0 }))
   for await (const messages of selected(selection, ends, found))
     for (const message of messages) {
@@ -58,6 +67,7 @@ export async function survey(selection, ends, routers) {
       found.expiring += Number(message.ttl < Infinity)
       found.otherUsers += Number(message.hasOtherUser)
       found.openWireBodies += Number(message.hasOpenWireBody)
+      found.jobFiles += Number(message.lacksJobFiles)
       routers.forEach((route, at) => {
         const exchange = route(message)
         routes[at].exchanges.add(exchange)

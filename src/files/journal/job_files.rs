@@ -1,0 +1,102 @@
+//! Puts the files of jobs into their messages, for a cluster that has no other place for them.
+
+use std::collections::BTreeMap;
+
+use bytes::{Buf, BufMut, Bytes};
+use tabmq_journal::codec::{read_properties, read_short, write_properties};
+use tabmq_journal::jobs;
+use tabmq_journal::record::{self, CONTENT, ENTRY, PIECE_BYTES};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::records::decode_records;
+
+/// Where the bytes of the body are counted in an entry's value.
+const BODY_BYTES_AT: usize = 3;
+
+/// The records of a job whose files are outside the journal.
+#[derive(Debug, Clone, Default)]
+struct Job {
+    files: String,
+    pieces: BTreeMap<u32, Bytes>,
+    /// By the id of the queue.
+    entries: BTreeMap<u64, Bytes>,
+}
+
+/// The jobs of a journal whose files are outside it, by the ids of their messages.
+#[derive(Debug, Clone, Default)]
+pub struct JobsWithFiles(BTreeMap<u64, Job>);
+
+/// The name of the files, if this is the first piece of such a job.
+pub(super) fn files_of(piece: &Bytes) -> Option<String> {
+    jobs::headers(piece.clone())?.get(jobs::FILES)?.as_str().map(str::to_owned)
+}
+
+impl JobsWithFiles {
+    /// Takes the journal's next batches.
+    pub fn read(&mut self, log: &Bytes) {
+        let records =
+            batches(log).flatten().flat_map(|(_, at)| decode_records(&log.slice(at)).unwrap_or_default());
+        for record in records {
+            self.apply(record.key.unwrap_or_default(), record.value);
+        }
+    }
+
+    fn apply(&mut self, mut key: Bytes, value: Option<Bytes>) -> Option<()> {
+        let (kind, id) = (key.try_get_u8().ok()?, key.try_get_u64().ok()?);
+        // Copies, so that the batch can be freed.
+        let copy = |value: Bytes| Bytes::copy_from_slice(&value);
+        match (kind, value) {
+            (CONTENT, None) => drop(self.0.remove(&id)),
+            (CONTENT, Some(value)) => {
+                let piece = key.try_get_u32().ok()?;
+                if piece == 0 {
+                    let files = files_of(&value)?;
+                    self.0.entry(id).or_default().files = files;
+                }
+                self.0.get_mut(&id)?.pieces.insert(piece, copy(value));
+            }
+            (ENTRY, value) => {
+                let entries = &mut self.0.get_mut(&key.try_get_u64().ok()?)?.entries;
+                match value {
+                    Some(value) => entries.insert(id, copy(value)),
+                    None => entries.remove(&id),
+                };
+            }
+            _ => {}
+        }
+        None
+    }
+
+    /// Each message, with the name of its files.
+    pub fn all(&self) -> impl Iterator<Item = (u64, &str)> {
+        self.0.iter().map(|(id, job)| (*id, &*job.files))
+    }
+
+    /// The keys and values that replace a message by one that has these files. `None` if its content is not whole.
+    pub fn records(&self, message: u64, files: &[u8]) -> Option<Vec<(Vec<u8>, Vec<u8>)>> {
+        let job = self.0.get(&message)?;
+        let old = Bytes::from(Vec::from_iter(job.pieces.values().cloned()).concat());
+        let mut rest = old.clone();
+        rest.try_get_u8().ok()?;
+        (rest.try_get_u32().ok()? as usize == old.len()).then_some(())?;
+        read_short(&mut rest).and_then(|_| read_short(&mut rest)).ok()?;
+        let mut content = old[..old.len() - rest.len()].to_vec();
+        let mut properties = read_properties(&mut rest).ok()?;
+        properties.headers.as_mut()?.remove(jobs::FILES);
+        write_properties(&mut content, &properties);
+        content.extend_from_slice(&rest);
+        content.extend_from_slice(files);
+        let length = content.len() as u32;
+        (&mut content[1..]).put_u32(length);
+
+        let pieces = content.chunks(PIECE_BYTES).zip(0..);
+        let mut all = Vec::from_iter(
+            pieces.map(|(piece, number)| (record::content_key(message, number).to_vec(), piece.to_vec())),
+        );
+        for (queue, entry) in &job.entries {
+            let mut entry = entry.to_vec();
+            entry.get_mut(BODY_BYTES_AT..BODY_BYTES_AT + 4)?.put_u32((rest.len() + files.len()) as u32);
+            all.push((record::entry_key(*queue, message).to_vec(), entry));
+        }
+        Some(all)
+    }
+}

@@ -1,0 +1,19 @@
+//! The headers of `tabmq/jobs` that are read from the journal's records.
+
+use bytes::{Buf, Bytes};
+
+use crate::codec::{read_properties, read_short};
+use crate::{Table, record};
+
+/// The id of a job's first message. A job that moves becomes a new message, and keeps its place in a list by this.
+pub const ADDED: &str = "x-job-added";
+/// Names the job's files, which a browser stores outside the journal. Without it, they are the end of the body.
+pub const FILES: &str = "x-job-files";
+
+/// The headers in the first piece of a content, if it is a job.
+pub fn headers(mut piece: Bytes) -> Option<Table> {
+    (piece.try_get_u8().ok()? == record::VERSION).then(|| piece.try_get_u32().ok())??;
+    let (_, key) = (read_short(&mut piece).ok()?, read_short(&mut piece).ok()?);
+    let is_job = key.starts_with(b"jobs.") || key.starts_with(b"failed-jobs.");
+    is_job.then(|| read_properties(&mut piece).ok()?.headers)?
+}

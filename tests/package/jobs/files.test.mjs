@@ -1,0 +1,171 @@
+// The files of jobs in a browser, which are stored outside the journal.
+import assert from 'node:assert/strict'
+import { readdir, rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { openJobs } from '../../../dist/sdk/jobs.node.js'
+import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { openFirefox } from '../../support/firefox.mjs'
+import { NONE, call, openInPage, storedFiles } from '../../support/jobs.mjs'
+import { open } from '../../support/node.mjs'
+import { openOrdinaryWebKit, openWebKit } from '../../support/webkit.mjs'
+
+const LIMIT = { timeout: 300_000 }
+
+async function openTab(t, settings) {
+  const [site, browser] = [await startSite(t), await openChromium(t, settings)]
+  const page = await browser.open(`${site.url}/pages/blank.html`)
+  await page.evaluate(openInPage)
+  return { site, browser, page }
+}
+
+const add = (page, id, number, size) =>
+  page.evaluate(
+    ([id, number, size]) => globalThis.jobs.add({ file: globalThis.fileOf(number, size) }, { id }),
+    [id, number, size],
+  )
+
+/** Runs in the page. Resolves with the names of the files that have reached the handler whole. */
+async function workOff() {
+  const { jobs, isWhole } = /** @type {any} */ (globalThis)
+  const names = []
+  const worker = jobs.work(async ({ data }) => {
+    for (const file of Object.values(data).filter((value) => value instanceof File))
+      if (await isWhole(file)) names.push(file.name)
+  })
+  await new Promise((resolve) => jobs.subscribe(({ waiting, active }) => waiting + active === 0 && resolve(null)))
+  await worker.close()
+  return names
+}
+
+/** Runs in the page. */
+async function addAll() {
+  const { jobs, fileOf } = /** @type {any} */ (globalThis)
+  await jobs.add({ one: fileOf(1), bytes: Uint8Array.of(1), two: fileOf(2, 20e6) }, { id: 'a' })
+  await Promise.all([
+    jobs.add({ file: fileOf(3) }, { id: 'a' }),
+    jobs.add({ file: fileOf(4) }, { id: 'b' }),
+    jobs.add({ file: fileOf(5, 9) }, { id: 'c' }),
+    jobs.add({ file: fileOf(6) }, { id: 'd' }),
+    jobs.cancel('d'),
+  ])
+}
+
+/** Runs in the page. */
+async function listed() {
+  const { jobs, isWhole } = /** @type {any} */ (globalThis)
+  const describe = async ({ id, data: { two, file = two } }) => `${id} ${file.name} ${await isWhole(file)}`
+  return Promise.all((await jobs.list()).map(describe))
+}
+
+/** @param {(run: Function) => Promise<any>} inPage @param {() => Promise<unknown>} reload */
+async function checkFiles(inPage, reload) {
+  await inPage(openInPage)
+  await inPage(addAll)
+  await reload()
+  await inPage(openInPage)
+  assert.deepEqual(await inPage(listed), ['a 2-20000000.jpg true', 'b 4-100000.jpg true', 'c 5-9.jpg true'])
+  await until('the cancelled file is gone', async () => `${await inPage(() => globalThis.storedFiles())}` === 'a,b')
+  assert.deepEqual(await inPage(workOff), ['1-100000.jpg', '2-20000000.jpg', '4-100000.jpg', '5-9.jpg'])
+  assert.deepEqual(await inPage(() => globalThis.storedFiles()), [])
+}
+
+test('files outlast a reload, and go with their jobs', LIMIT, async (t) => {
+  const { page } = await openTab(t)
+  await page.reload()
+  await checkFiles(page.evaluate.bind(page), () => page.reload())
+  const huge = () => globalThis.jobs.add(new Blob(Array(1025).fill(new Blob([new Uint8Array(1 << 20)]))))
+  await assert.rejects(page.evaluate(huge), /at most 1 GiB/)
+  for (const end of ['jobs.clear()', 'jobs.close().then(() => cluster.reset())']) {
+    await add(page, 'e', 7)
+    await page.evaluate(end)
+    assert.deepEqual(await storedFiles(page), [], end)
+  }
+  await page.evaluate('cluster.destroy()')
+  assert.deepEqual(await page.evaluate(() => indexedDB.databases()), [])
+})
+
+test('files outlast a reload in Firefox', LIMIT, async (t) => {
+  const [site, firefox] = [await startSite(t, {}, () => ({})), await openFirefox(t)]
+  await firefox.navigate(`${site.url}/pages/blank.html`)
+  // WebDriver's scripts have a realm of their own.
+  await checkFiles((run) => firefox.execute('return window.eval(arguments[0])', [`(${run})()`]), firefox.reload)
+})
+
+test('files outlast a reload in WebKit', LIMIT, async (t) => {
+  const webkit = await openOrdinaryWebKit(t)
+  if (webkit) await checkFiles((run) => webkit.evaluate(`(${run})()`), webkit.reload)
+})
+
+test('a private window of WebKit keeps files in the journal, up to its limit', LIMIT, async (t) => {
+  const [site, webkit] = [await startSite(t), await openWebKit(t)]
+  if (!webkit) return
+  await webkit.navigate(`${site.url}/pages/blank.html`)
+  await webkit.execute(`return (${openInPage})().then(() => jobs.add({ file: fileOf(1) }))`)
+  await assert.rejects(webkit.execute('return jobs.add(fileOf(2, 17e6))'), /can't be read or stored/)
+  assert.deepEqual(await webkit.execute(`return (${workOff})()`), ['1-100000.jpg'])
+})
+
+test('a snapshot and a salvage carry the files, also into Node', LIMIT, async (t) => {
+  const { page } = await openTab(t)
+  await add(page, 'a', 1, 1_500_000)
+  await add(page, 'b', 2)
+  const names = ['1-1500000.jpg', '2-100000.jpg']
+  const save = (how) => page.evaluate(`${how}.then((file) => (globalThis.saved = file).toBase64())`)
+  const files = [await save('cluster.snapshot()')]
+  await page.evaluate('cluster.restore(saved, { reset: true })')
+  files.push(await save(`cluster.close().then(() => sdk.salvage({ name: 'album' })).then(({ file }) => file)`))
+  await page.evaluate('cluster.destroy()')
+  await page.evaluate(openInPage)
+  await page.evaluate('cluster.restore(saved).then(() => jobs.counts())')
+  assert.deepEqual([await page.evaluate(workOff), await storedFiles(page)], [names, []])
+
+  const cluster = await open(t, { brokers: 1 })
+  for (const file of files) {
+    await cluster.restore(Buffer.from(file, 'base64'), { reset: true })
+    const list = await (await openJobs(cluster, 'uploads')).list()
+    const texts = await Promise.all(list.map(({ data }) => Object(data).file.text()))
+    assert.ok(texts.join() === `${'\x01'.repeat(1_500_000)},${'\x02'.repeat(100_000)}`)
+  }
+  await add(page, 'video', 3, 17e6)
+  const large = Buffer.from(await save('cluster.snapshot()'), 'base64')
+  await assert.rejects(cluster.restore(large, { reset: true }), /job 'video'.*16 MiB/)
+  assert.equal((await (await openJobs(cluster, 'uploads')).counts()).waiting, 2)
+})
+
+test('a migration from the running cluster says that the files would stay behind', LIMIT, async (t) => {
+  const { page } = await openTab(t)
+  await add(page, 'a', 1)
+  const leftOut = await page.evaluate(async () => {
+    const { sdk, cluster } = /** @type {any} */ (globalThis)
+    const target = await sdk.createCluster({ name: 'target', storage: 'memory' })
+    return sdk.migrate({ from: cluster, to: target.kafka() }).then(JSON.stringify, ({ message }) => message)
+  })
+  assert.match(leftOut, /the files of 1 job .* would stay behind/)
+})
+
+test('a file that the browser has lost fails only its own job', LIMIT, async (t) => {
+  const profile = await temporaryProfile(t)
+  const { site, browser, page } = await openTab(t, { profile, engine: 'LevelDB' })
+  const sizes = { file: 111_111, row: 222_222, kept: 333_333 }
+  for (const [id, size] of Object.entries(sizes)) await add(page, id, 1, size)
+  await page.evaluate(async () => {
+    const request = indexedDB.open('tabmq/album/job-files')
+    await new Promise((resolve) => (request.onsuccess = resolve))
+    const transaction = request.result.transaction('files', 'readwrite')
+    transaction.objectStore('files').delete(IDBKeyRange.bound(['uploads', 'row'], ['uploads', 'row', []]))
+    await new Promise((resolve) => (transaction.oncomplete = resolve))
+  })
+  await browser.close()
+  const folder = join(profile, 'Default/IndexedDB')
+  for (const path of await readdir(folder, { recursive: true }))
+    if ((await stat(join(folder, path))).size === sizes.file) await rm(join(folder, path))
+
+  const next = await (await openChromium(t, { profile, engine: 'LevelDB' })).open(`${site.url}/pages/blank.html`)
+  await next.evaluate(openInPage)
+  assert.ok((await next.evaluate('cluster.snapshot().then(({ length }) => length)')) > sizes.kept)
+  assert.deepEqual(await next.evaluate(workOff), ['1-333333.jpg'])
+  const errors = await next.evaluate('jobs.list().then((all) => all.map((it) => `${it.id} ${it.error.message}`))')
+  assert.match(String(errors), /^file .*no longer in the browser's storage.*,row .*no longer in the browser's storage$/)
+  assert.deepEqual(await call(next, 'counts'), { ...NONE, failed: 2 })
+})

@@ -1,0 +1,103 @@
+// The files of jobs in a snapshot. A cluster on IndexedDB keeps them outside the journal (platform/job-files.js), and any
+// other cluster inside it.
+import { JobsWithFiles } from '../tabmq.js'
+import { JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
+import { JobFiles, jobFilesDatabase } from '../platform/index.js'
+import { checkSize } from '../zip/index.js'
+import { jobFilePath } from './manifest.js'
+import { piecesOf } from './segments.js'
+
+/** Of a message's body. */
+const BODY_BYTES_MAX = 16 << 20
+
+/** @typedef {import('./manifest.js').JobFile} JobFile */
+/** @typedef {JobFile & { file: import('../zip/format.js').Readable }} Saved */
+
+/**
+ * Adds the files to a .zip, while no job is added or removed.
+ * @param {string} cluster @param {(path: string, bytes: Uint8Array<ArrayBuffer>) => Promise<unknown>} add
+ * @param {{ signal?: AbortSignal, zipBytes?: number, unreadable: (what: string, error: unknown, isAll?: true) => unknown }} options
+ *   zipBytes: so far, if the .zip must fit into memory
+ */
+export async function saveJobFiles(cluster, add, { signal, zipBytes, unreadable }) {
+  const stored = new JobFiles(cluster)
+  const failed = (/** @type {unknown} */ error) => void unreadable(jobFilesDatabase(cluster), error, true)
+  // A restore may have stored the same files once more.
+  const keys = [...new Map((await stored.keys([[]]).catch(failed))?.map((key) => [key[2], key])).values()]
+  const blobs = (await stored.get(keys).catch(failed)) ?? []
+  if (zipBytes !== undefined) checkRoom(blobs.reduce((sum, blob) => sum + (blob?.size ?? 0), zipBytes))
+  /** @type {JobFile[]} */ const jobFiles = []
+  for (const [at, [name, id, token]] of keys.entries()) {
+    signal?.throwIfAborted()
+    const buffer = await blobs[at]?.arrayBuffer().catch((error) => void unreadable(`job '${id}' of '${name}'`, error))
+    if (!buffer) continue
+    await add(jobFilePath(jobFiles.length), new Uint8Array(buffer))
+    jobFiles.push({ name, id, token, bytes: buffer.byteLength })
+  }
+  return jobFiles
+}
+
+/** @param {number} bytes */
+function checkRoom(bytes) {
+  try {
+    checkSize('the snapshot with the files of its jobs', bytes)
+  } catch (error) {
+    throw new TabmqSnapshotError('zip', { detail: error.message })
+  }
+}
+
+/** For a cluster that keeps them in its journal. @param {Saved[]} all */
+export function checkFitJournal(all) {
+  const large = all.find(({ bytes }) => bytes > BODY_BYTES_MAX)
+  if (!large) return
+  const detail = `the files of job '${large.id}' of '${large.name}' have more than 16 MiB, which only a cluster on IndexedDB takes`
+  throw new TabmqSnapshotError('large', { detail })
+}
+
+/**
+ * Stores the files, and keeps them while `work` restores their jobs.
+ * @template T @param {string} cluster @param {Saved[]} all @param {() => Promise<T>} work @param {AbortSignal} [signal]
+ */
+export function withJobFiles(cluster, all, work, signal) {
+  const stored = new JobFiles(cluster)
+  return stored.writing(async (put) => {
+    const keys = []
+    try {
+      for (const { name, id, token, file } of all) {
+        signal?.throwIfAborted()
+        keys.push(await put([name, id, token], new Blob([/** @type {BlobPart} */ (file.subarray(0, file.length))])))
+      }
+      return await work()
+    } catch (error) {
+      // A journal that could not be removed still needs them.
+      if (error?.why !== 'leftOver') await stored.delete(keys).catch(() => {})
+      throw error
+    }
+  })
+}
+
+/**
+ * Writes the messages of a restored journal again, with their files.
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {import('./restore.js').Topic} journal
+ * @param {Saved[]} all @param {{ time: number, signal?: AbortSignal }} options time: of the records
+ */
+export async function putIntoJournal(cluster, { files, facts }, all, { time, signal }) {
+  const byToken = new Map(all.map(({ token, file }) => [token, file]))
+  const jobs = new JobsWithFiles()
+  const producer = cluster.kafka({ clientId: 'tabmq-snapshot' }).producer()
+  try {
+    for (const path of facts.partitions[0].logs)
+      for (const { from, to } of piecesOf(path, files[path])) jobs.read(files[path].subarray(from, to))
+    for (const { message, token } of jobs.all()) {
+      const file = byToken.get(token)
+      for (const record of file ? jobs.records(message, file.subarray(0, file.length)) : []) {
+        signal?.throwIfAborted()
+        const messages = [{ ...record, partition: 0, timestamp: String(time) }]
+        await producer.send({ topic: JOURNAL_TOPIC, acks: -1, messages })
+      }
+    }
+  } finally {
+    jobs.free()
+    await producer.disconnect().catch(() => {})
+  }
+}

@@ -1,0 +1,85 @@
+// Whether an attempt has failed, and how its error is stored.
+import { KafkaJSError, RejectError, messageOf, tagOf } from '../base/index.js'
+import { HttpResponse, failureOf, waitIn } from '../outbox/index.js'
+import { fieldsOf } from './frames.js'
+
+const TEXT_LENGTH_MAX = 4000
+const CAUSES_MAX = 3
+
+/** `waitMs`: what the server has asked for. @typedef {{ error: unknown, isAnswer?: boolean, waitMs?: number }} Failure */
+/** @typedef {Failure | { result: unknown }} Outcome */
+
+/** By the outbox's rules. @param {() => unknown} run @param {AbortSignal} signal @returns {Promise<Outcome>} */
+export async function strictOutcome(run, signal) {
+  let result
+  const failure = await failureOf(async () => (result = await run()), signal, 'The handler').catch(thrown)
+  if (!failure) return { result }
+  // Errors of this bundle's classes are the rules' own.
+  const { error } = failure
+  const isOwn = isInstance(error, KafkaJSError) && !isInstance(error, RejectError)
+  return isOwn ? { ...failure, error: new Error(messageOf(error)) } : failure
+}
+
+/** Only a Response with an error status fails. @param {() => unknown} run @returns {Promise<Outcome>} */
+export async function plainOutcome(run) {
+  try {
+    const result = await run()
+    return tagOf(result) === 'Response' && Object(result).status >= 400 ? thrown(result) : { result }
+  } catch (error) {
+    return thrown(error)
+  }
+}
+
+/** @param {unknown} error */
+function thrown(error) {
+  const response = safely(() => HttpResponse.of(error))
+  if (!response) return { error }
+  const waitMs = safely(() => waitIn(response))
+  const readable = textOf(error, 'message')
+    ? error
+    : new Error(`The server has responded with status ${response.status}`)
+  return { error: readable, isAnswer: response.status > 0, waitMs }
+}
+
+/** @param {unknown} error */
+export const isRejection = (error) => textOf(error, 'name') === 'RejectError'
+
+/** @param {unknown} error @param {number} attempts */
+export function failureNote(error, attempts) {
+  const stack = textOf(error, 'stack').slice(0, TEXT_LENGTH_MAX)
+  return { attempts, stack, ...described(error, CAUSES_MAX) }
+}
+
+/** @param {unknown} error @param {number} causes @returns {{ name: string, message: string, cause?: object }} */
+function described(error, causes) {
+  const [name, message] = [textOf(error, 'name') || 'Error', messageOf(error)].map((it) => it.slice(0, TEXT_LENGTH_MAX))
+  const cause = causes > 0 ? safely(() => Object(error).cause) : undefined
+  return { name, message, ...(cause != null && { cause: described(cause, causes - 1) }) }
+}
+
+/** @param {string | null} note */
+export const attemptsIn = (note) => Number(note && fieldsOf(note).attempts) || 0
+
+/** @param {string | null} note */
+export const errorIn = (note) => revived(fieldsOf(note), CAUSES_MAX)
+
+/** @param {Record<string, unknown>} fields @param {number} causes @returns {Error} */
+function revived({ name = 'Error', message = 'The job has become a dead letter', stack, cause }, causes) {
+  const error = new Error(messageOf(message), cause && causes > 0 ? { cause: revived(Object(cause), causes - 1) } : {})
+  return Object.assign(error, { name, stack: stack || `${messageOf(name)}: ${error.message}` })
+}
+
+/** @param {unknown} error @param {string} key */
+const textOf = (error, key) => safely(() => String(Object(error)[key] ?? '')) ?? ''
+
+/** @param {unknown} error @param {Function} Class */
+const isInstance = (error, Class) => safely(() => error instanceof Class)
+
+/** A handler may throw anything, even a value whose getters throw. @template T @param {() => T} look */
+function safely(look) {
+  try {
+    return look()
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,146 @@
+// The jobs as a list: once, or as a store that follows them.
+import { messageOf } from '../base/index.js'
+import { Store } from '../outbox/index.js'
+import { decode } from './data.js'
+import { attemptsIn, errorIn } from './failure.js'
+import { LostFileError } from './files.js'
+import { STATES } from './options.js'
+
+/** The most jobs of one request. */
+const PAGE_COUNT = 20_000
+/** The shortest pause between two loads of a store, in ms. */
+const PAUSE_MS = 50
+
+/** @typedef {import('../jobs.js').ListedJob} ListedJob */
+/** @typedef {import('./frames.js').Delivery} Delivery */
+/** @typedef {import('./files.js').Files | undefined} Files */
+/** @typedef {{ state?: ListedJob['state'], limit?: number }} Which */
+/** @typedef {(request: import('./frames.js').Request) => Promise<import('./connection.js').Reply>} Call */
+/** @typedef {{ data: unknown, lost?: Error }} Content */
+/** `added` stays the same when a job moves, and `message` does not. @typedef {Content & { added: number, message: number, job: ListedJob }} Row */
+
+/**
+ * The data of these jobs, without reading their files. Those that have ended meanwhile are left out.
+ * @param {Delivery[]} jobs @param {Files} files @returns {Promise<Map<Delivery, Content>>}
+ */
+export async function contentsOf(jobs, files) {
+  const filed = jobs.filter((job) => job.files)
+  const found = (await files?.get(filed)) ?? []
+  const blobs = new Map(filed.map((job, at) => [job, found[at]]))
+  const ended = await files?.unused(filed.filter((job) => !blobs.get(job)).map(({ id }) => id))
+  /** @param {Delivery} job @returns {Content} */
+  const contentOf = (job) => {
+    const isLost = Boolean(job.files) && !blobs.get(job)
+    try {
+      const data = decode(job.contentType, job.body, isLost ? new Blob() : blobs.get(job))
+      return { data, lost: isLost ? new LostFileError() : undefined }
+    } catch {
+      return { data: job.body.slice() }
+    }
+  }
+  return new Map(jobs.filter(({ id }) => !ended?.has(id)).map((job) => [job, contentOf(job)]))
+}
+
+/**
+ * The server sends only the jobs that `earlier` lacks. What has not changed stays the same object.
+ * @param {Call} call @param {Files} files @param {Which} which @param {Row[]} earlier
+ */
+export async function loadRows(call, files, { state, limit = Infinity }, earlier = []) {
+  const byAdded = new Map(earlier.map((row) => [row.added, row]))
+  /** @type {Row[]} */ const all = []
+  // Jobs may be added faster than they are listed.
+  for (let [after, left] = [0, limit]; left > 0;) {
+    const count = Math.min(left, PAGE_COUNT)
+    const known = earlier.filter(({ added }) => added > after).slice(0, PAGE_COUNT)
+    const { parts } = await call({
+      op: 'list',
+      state: state && STATES.indexOf(state),
+      added: after,
+      count,
+      known: known.map(({ message }) => message).sort((a, b) => a - b),
+    })
+    const { rows, total, jobs } = parts
+    const sent = new Map(jobs.map((job) => [job.tag, job]))
+    const contents = await contentsOf(
+      jobs.filter(({ added }) => !byAdded.has(added)),
+      files,
+    )
+    for (const [added, message, number, progress] of rows) {
+      const [old, delivery] = [byAdded.get(added), sent.get(message)]
+      const content = old ?? (delivery && contents.get(delivery))
+      const facts = { state: STATES[number], progress: Number(progress) }
+      if (old?.message === message) all.push(updated(old, facts))
+      else if (content && delivery) all.push({ ...content, added, message, job: jobOf(delivery, content, facts) })
+    }
+    if (rows.length === 0) break
+    left = Math.min(left, after === 0 ? total : Infinity) - rows.length
+    after = rows[rows.length - 1][0]
+  }
+  return all
+}
+
+/** @param {Row} row @param {Pick<ListedJob, 'state' | 'progress'>} facts */
+const updated = (row, facts) =>
+  row.job.state === facts.state && row.job.progress === facts.progress ? row : { ...row, job: { ...row.job, ...facts } }
+
+/** @param {Delivery} delivery @param {Content} content @param {Pick<ListedJob, 'state' | 'progress'>} facts @returns {ListedJob} */
+function jobOf({ id, failure }, { data, lost }, { state, progress }) {
+  const error = failure || state === 'failed' ? errorIn(failure) : lost
+  return { id, state, data, attempts: attemptsIn(failure), progress, ...(error && { error }) }
+}
+
+/** It loads only while it has listeners. */
+export class LiveList {
+  #store = new Store(/** @type {ListedJob[]} */ ([]))
+  /** @type {Row[]} */ #rows = []
+  #load
+  #toggled
+  #listeners = 0
+  #isStale = false
+  #isLoading = false
+  getSnapshot = this.#store.getSnapshot
+
+  /** @param {(earlier: Row[]) => Promise<Row[] | undefined>} load @param {(isWatched: boolean) => void} toggled */
+  constructor(load, toggled) {
+    this.#load = load
+    this.#toggled = toggled
+  }
+
+  /** @param {(jobs: ListedJob[]) => void} listener */
+  subscribe = (listener) => {
+    const unsubscribe = this.#store.subscribe(listener)
+    if (this.#listeners++ === 0) {
+      this.#toggled(true)
+      this.refresh()
+    }
+    return () => void (unsubscribe() && --this.#listeners === 0 && this.#toggled(false))
+  }
+
+  async refresh() {
+    this.#isStale = true
+    if (this.#isLoading) return
+    this.#isLoading = true
+    while (this.#isStale && this.#listeners > 0) {
+      this.#isStale = false
+      const began = performance.now()
+      const rows = await this.#load(this.#rows).catch((error) =>
+        console.warn(`tabmq: a list of jobs is out of date. ${messageOf(error)}`),
+      )
+      if (rows) this.show(rows)
+      // A long list leaves half of the time to the jobs.
+      await new Promise((resolve) => setTimeout(resolve, Math.max(PAUSE_MS, Math.min(performance.now() - began, 2000))))
+    }
+    this.#isLoading = false
+  }
+
+  /** @param {Row[]} rows */
+  show(rows) {
+    const isSame = rows.length === this.#rows.length && rows.every((row, at) => row === this.#rows[at])
+    this.#rows = rows
+    if (!isSame) this.#store.replace(rows.map(({ job }) => job))
+  }
+
+  get [Symbol.toStringTag]() {
+    return 'JobList'
+  }
+}
