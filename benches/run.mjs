@@ -37,7 +37,7 @@ const BENCHMARKS = {
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
   activemq: { what: 'STOMP and JMS with tabmq and with ActiveMQ (needs Java and Maven)', seconds: 150, prepares: true },
   jobs: { what: 'tabmq/jobs beside BullMQ (needs Redis or micromamba)', seconds: 35, prepares: true },
-  photos: { what: 'the memory of a tab in which 200 jobs of 3 MB wait', seconds: 90 },
+  photos: { what: 'jobs with photos and a video, beside a queue on plain IndexedDB', seconds: 90 },
   traffic: { what: 'the cost of recording and showing traffic; scrolling a long queue', seconds: 140 },
   rust: { what: 'the Rust API beside the JavaScript API', seconds: 60, prepares: true },
   transactions: { what: 'transactions beside plain sends, share groups beside consumer groups', seconds: 35 },

@@ -1,54 +1,122 @@
-// The memory that waiting jobs add to the tab's process, which has the page, the brokers and the queue server.
+// Jobs with files in Chromium, beside a queue on plain IndexedDB.
 import { randomBytes } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { callsOf, openChromium } from '../harness/browser.mjs'
-import { timed, whole } from '../harness/figures.js'
-import { progress, report, scratchFolder, sized } from '../harness/job.mjs'
-import { shell } from '../harness/tools.mjs'
+import { median, ratio, spread, timed, whole } from '../harness/figures.js'
+import { progress, report, rounds, scratchFolder, sized } from '../harness/job.mjs'
+
+const [PHOTOS, VIDEO_MB, BACKLOG] = [sized(50, 2), sized(1000, 20), sized(100_000, 200)]
 
 export async function measure() {
   const folder = await scratchFolder()
-  const files = Array.from({ length: sized(200, 2) }, (_, at) => join(folder, `${at}.jpg`))
-  for (const file of files) writeFileSync(file, randomBytes(3e6))
-  // These already fill all caches.
-  const few = files.slice(0, 30)
-  const rows = [await backlog(files, 1, true), await backlog(few, 1, false), await backlog(few, 3, true)]
-  const added = ['added at the peak, MB', 'when stored, MB', 'after a reload, MB']
-  await report('photos', ['brokers', 'photos', 'stored in, s', 'reloaded in, s', 'empty, MB', ...added], rows)
+  const photos = Array.from({ length: PHOTOS }, (_, at) => fileOf(join(folder, `${at}.jpg`), 3))
+  /** @type {Awaited<ReturnType<typeof withPhotos>>[][]} */ const [peer, own] = [[], []]
+  for (const round of rounds(5)) {
+    progress(`round ${round}`)
+    for (const isPeer of round % 2 ? [true, false] : [false, true])
+      (isPeer ? peer : own).push(await withPhotos(isPeer, photos))
+  }
+  /** @param {string} title @param {keyof (typeof own)[0]} field */
+  const row = (title, field) => [title, ...[peer, own].map((all) => whole(median(all.map((one) => one[field]))))]
+  const rates = own.map(({ addMs }, at) => peer[at].addMs / addMs)
+  const reopenings = own.map(({ fullMs, emptyMs }) => fullMs / emptyMs)
+  const video = fileOf(join(folder, 'video.mp4'), VIDEO_MB)
+  const peaks = [await withVideo(true, video), await withVideo(false, video)]
+  const [listMs, cancelMs] = await inTab(false, [], ({ call }) => call('backlog', BACKLOG))
+  await report(
+    'photos',
+    ['', 'plain IndexedDB', 'tabmq', 'ratio'],
+    [
+      [...row(`add ${PHOTOS} photos of 3 MB, ms`, 'addMs'), `${spread(rates, ratio)} of its rate`],
+      [...row('reopen without photos, ms', 'emptyMs'), ''],
+      [...row('reopen with them, ms', 'fullMs'), `${spread(reopenings, ratio)} of tabmq without`],
+      [...row('memory for opening the queue, MB', 'openMb'), ''],
+      [`more memory at the peak for a video of ${whole(VIDEO_MB)} MB, MB`, ...peaks.map(whole), ''],
+      [`list 50 of ${whole(BACKLOG)} jobs, ms`, '', whole(listMs), ''],
+      ['cancel one of them, ms', '', whole(cancelMs), ''],
+    ],
+  )
 }
 
-/** @param {string[]} files @param {number} brokers @param {boolean} atOnce */
-async function backlog(files, brokers, atOnce) {
+/** @param {string} path @param {number} megabytes */
+function fileOf(path, megabytes) {
+  for (let written = 0; written < megabytes; written++) appendFileSync(path, randomBytes(1e6))
+  return path
+}
+
+/**
+ * Opens a queue in a new profile, in a page where the user has picked these files.
+ * @template T @param {boolean} isPeer @param {string[]} files
+ * @param {(tab: { call: import('../harness/browser.mjs').Call<typeof import('./page.js')>, openMb: number,
+ *   page: import('playwright-core').Page, pick: () => Promise<void>, memory: () => number }) => Promise<T>} work
+ */
+async function inTab(isPeer, files, work) {
   const browser = await openChromium()
   const page = await browser.open()
-  /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
-  const call = callsOf(page)
-  await page.setContent('<input type="file" multiple>')
-  await page.setInputFiles('input', files)
-  await call('open', brokers)
-  const tab = async () => (await browser.processes()).map(({ id }) => id).filter(hasWorkers)[0]
-  const collected = () => page.requestGC().then(tab).then(megabytes)
-  const [pid, empty] = [await tab(), await collected()]
-  let peak = empty
-  const sampler = setInterval(() => (peak = Math.max(peak, megabytes(pid))), 50)
-  const storedMs = await timed(() => call('add', atOnce))
-  clearInterval(sampler)
-  const full = await collected()
-  const reloadedMs = await timed(async () => {
-    await page.reload()
-    if ((await call('open', brokers)) !== files.length) throw new Error('The reload has changed the number of jobs.')
-  })
-  const figures = [storedMs / 1000, reloadedMs / 1000, empty, peak - empty, full - empty, (await collected()) - empty]
+  const pick = async () => {
+    await page.evaluate(() =>
+      document.body.append(Object.assign(document.createElement('input'), { type: 'file', multiple: true })),
+    )
+    await page.setInputFiles('input', files)
+  }
+  await page.waitForLoadState()
+  const processes = await browser.processes()
+  const memory = () => processes.reduce((sum, { id }) => sum + megabytes(id), 0)
+  const before = memory()
+  /** @type {Parameters<typeof work>[0]['call']} */ const call = callsOf(page)
+  await call('open', isPeer)
+  await page.requestGC()
+  const result = await work({ call, page, pick, memory, openMb: memory() - before })
   await browser.close()
-  const row = [brokers, `${files.length} ${atOnce ? 'Files at once' : 'buffers, one by one'}`, ...figures.map(whole)]
-  progress(row.join(' | '))
-  return row
+  return result
 }
 
-/** @param {number} pid */
-const megabytes = (pid) =>
-  (Number(/RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) * 1024) / 1e6
+/** @param {boolean} isPeer @param {string[]} photos */
+const withPhotos = (isPeer, photos) =>
+  inTab(isPeer, photos, async ({ call, page, pick, openMb }) => {
+    let count = 1
+    async function reopen() {
+      const times = []
+      for (let left = 3; left > 0; left--)
+        times.push(
+          await timed(async () => {
+            await page.reload()
+            if ((await call('open', isPeer)) !== ++count) throw new Error('The reload has changed the number of jobs.')
+          }),
+        )
+      return median(times)
+    }
+    // The first ones fill the browser's cache of compiled code.
+    await reopen()
+    const emptyMs = await reopen()
+    await pick()
+    const addMs = await timed(() => call('add'))
+    count += photos.length
+    return { openMb, emptyMs, addMs, fullMs: await reopen() }
+  })
 
-/** Tells the tab from Chromium's own pages. @param {number} pid */
-const hasWorkers = (pid) => shell(`grep -s DedicatedWorker /proc/${pid}/task/*/comm || true`) !== ''
+/** @param {boolean} isPeer @param {string} video */
+const withVideo = (isPeer, video) =>
+  inTab(isPeer, [video], async ({ call, pick, memory }) => {
+    await pick()
+    // From the lowest point so far, since the browser may still be freeing what the start has needed.
+    let [least, rise] = [memory(), 0]
+    const sampler = setInterval(() => {
+      const now = memory()
+      least = Math.min(least, now)
+      rise = Math.max(rise, now - least)
+    }, 20)
+    await call('add')
+    clearInterval(sampler)
+    return rise
+  })
+
+/** 0 for a process that has ended. @param {number} pid */
+function megabytes(pid) {
+  try {
+    return (Number(/RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024) / 1e6
+  } catch {
+    return 0
+  }
+}

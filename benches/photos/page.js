@@ -1,17 +1,59 @@
-import { createCluster } from '/sdk/index.js'
-import { openJobs } from '/sdk/jobs.js'
+// Two queues of files: tabmq/jobs, and its peer, which is a store of IndexedDB with the same durability.
 
-/** @type {import('/sdk/jobs.js').Jobs} */ let jobs
+/** @typedef {{ add(file: Blob): Promise<unknown>, count(): Promise<number> }} Queue */
 
-/** Resolves with the number of waiting jobs. @param {number} brokers */
-export async function open(brokers) {
-  jobs = await openJobs(await createCluster({ brokers }), 'photos')
-  return (await jobs.counts()).waiting
+/** @type {Queue} */ let queue
+/** @type {import('/sdk/jobs.js').Jobs<{ file?: Blob }>} */ let jobs
+
+/** @returns {Promise<Queue>} */
+async function openTabmq() {
+  const [{ createCluster }, { openJobs }] = await Promise.all([import('/sdk/index.js'), import('/sdk/jobs.js')])
+  jobs = await openJobs(await createCluster({ brokers: 1 }), 'photos')
+  return {
+    add: (file) => jobs.add({ file }),
+    count: async () => (await jobs.counts()).waiting,
+  }
 }
 
-/** Adds the files that the user has picked. @param {boolean} atOnce */
-export async function add(atOnce) {
-  const files = [...(document.querySelector('input')?.files ?? [])]
-  if (atOnce) await Promise.all(files.map((file) => jobs.add({ file })))
-  else for (const file of files) await jobs.add({ bytes: await file.arrayBuffer() })
+/** @returns {Promise<Queue>} */
+async function openPeer() {
+  const opening = indexedDB.open('queue')
+  opening.onupgradeneeded = () => opening.result.createObjectStore('jobs', { autoIncrement: true })
+  await new Promise((resolve) => (opening.onsuccess = resolve))
+  /** @template T @param {(store: IDBObjectStore) => IDBRequest<T>} ask @returns {Promise<T>} */
+  const transact = (ask) =>
+    new Promise((resolve, reject) => {
+      const transaction = opening.result.transaction('jobs', 'readwrite', { durability: 'strict' })
+      const request = ask(transaction.objectStore('jobs'))
+      transaction.oncomplete = () => resolve(request.result)
+      transaction.onabort = () => reject(transaction.error)
+    })
+  return {
+    add: (file) => transact((store) => store.add({ file })),
+    count: () => transact((store) => store.count()),
+  }
+}
+
+/** Resolves with the number of waiting jobs, when one more is stored. @param {boolean} isPeer */
+export async function open(isPeer) {
+  queue = await (isPeer ? openPeer() : openTabmq())
+  await queue.add(new Blob(['a']))
+  return queue.count()
+}
+
+/** Adds the files that the user has picked. */
+export async function add() {
+  await Promise.all([...(document.querySelector('input')?.files ?? [])].map(queue.add))
+}
+
+/** Resolves with the ms of the first limited list and the first `cancel`. @param {number} count of waiting jobs */
+export async function backlog(count) {
+  const ids = await Promise.all(Array.from({ length: count }, () => jobs.add({})))
+  const times = []
+  for (const call of [() => jobs.list({ limit: 50 }), () => jobs.cancel(ids[count >> 1])]) {
+    const began = performance.now()
+    await call()
+    times.push(performance.now() - began)
+  }
+  return times
 }
