@@ -1,5 +1,8 @@
 import { createCluster } from 'tabmq'
 import { openJobs } from 'tabmq/jobs'
+import { upload } from './upload.js'
+
+const STATES = { waiting: 'Waiting', delayed: 'Will try again', active: 'Running', failed: 'Failed' }
 
 const $ = (selector) => document.querySelector(selector)
 const element = (tag, properties) => Object.assign(document.createElement(tag), properties)
@@ -14,9 +17,12 @@ const uploads = await openJobs(cluster, 'uploads')
 const { port } = cluster.lend()
 new Worker(new URL('./resize.js', import.meta.url), { type: 'module' }).postMessage(port, [port])
 
-const upload = ({ data, signal }) =>
-  fetch(`/photos/${data.photo}`, { method: 'PUT', body: data.file, signal }).finally(showAlbum)
-uploads.work(upload, { concurrency: 3, timeout: 60_000, waitWhileOffline: true })
+uploads.work(({ id, data, signal, progress }) => upload(`/photos/${id}`, data.file, { signal, onProgress: progress }), {
+  concurrency: 3,
+  timeout: 60_000,
+  waitWhileOffline: true,
+  strictResponses: true,
+})
 
 $('input').disabled = false
 $('input').onchange = async ({ target: input }) => {
@@ -27,22 +33,37 @@ $('input').onchange = async ({ target: input }) => {
 }
 
 for (const jobs of [resizes, uploads]) {
-  jobs.subscribe(async ({ waiting, delayed, active, failed }) => {
+  jobs.subscribe(({ waiting, delayed, active, failed }) => {
     $(`#${jobs.name} output`).value = `${waiting + delayed} waiting, ${active} running, ${failed} failed`
-    const rows = (await jobs.failed({ limit: 5 })).map((job) => failedRow(jobs, job))
-    $(`#${jobs.name} ul`).replaceChildren(...rows)
+  })
+  jobs.watch({ limit: 50 }).subscribe((list) => showList(jobs, list))
+}
+uploads.on('done', showAlbum)
+for (const type of ['online', 'offline']) addEventListener(type, showAlbum)
+showAlbum()
+
+/** A row stays while its job does, so that its picture does not flicker and its buttons keep the focus. */
+function showList(jobs, list) {
+  const rows = $(`#${jobs.name} ul`)
+  for (const row of [...rows.children]) if (!list.some(({ id }) => id === row.dataset.id)) row.remove()
+  list.forEach((job, at) => {
+    if (rows.children[at]?.dataset.id !== job.id) rows.insertBefore(newRow(jobs, job), rows.children[at] ?? null)
+    const row = rows.children[at]
+    row.className = job.state
+    row.querySelector('progress').value = job.progress
+    row.querySelector('small').textContent = [STATES[job.state], job.error?.message].filter(Boolean).join(': ')
   })
 }
-uploads.subscribe(showAlbum)
-for (const type of ['online', 'offline']) addEventListener(type, showAlbum)
 
-function failedRow(jobs, { id, data, error }) {
-  const row = element('li')
-  row.append(
-    element('span', { textContent: `${data.file.name}: ${error.message}` }),
-    element('button', { textContent: 'Retry', onclick: () => jobs.retry(id) }),
-    element('button', { textContent: 'Remove', onclick: () => jobs.remove(id) }),
-  )
+function newRow(jobs, { id, data: { file } }) {
+  const row = $('template').content.firstElementChild.cloneNode(true)
+  const [picture, [retry, cancel]] = [row.querySelector('img'), row.querySelectorAll('button')]
+  row.dataset.id = id
+  row.querySelector('b').textContent = file.name
+  picture.src = URL.createObjectURL(file)
+  picture.onload = picture.onerror = () => URL.revokeObjectURL(picture.src)
+  retry.onclick = () => jobs.retry(id)
+  cancel.onclick = () => jobs.cancel(id)
   return row
 }
 

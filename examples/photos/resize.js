@@ -19,6 +19,10 @@ self.onmessage = async ({ data: port }) => {
   const client = await clientOf(port)
   const resizes = await openJobs(client, 'resizes')
   const uploads = await openJobs(client, 'uploads', { attempts: 10 })
-  // If this job runs twice, both uploads have its id, so the server keeps one photo.
-  resizes.work(async ({ id, data }) => uploads.add({ photo: id, file: await resize(data.file) }))
+  resizes.work(async ({ id, data, signal }) => {
+    const file = await resize(data.file)
+    signal.throwIfAborted()
+    // With the same id, a job that runs twice still gives one photo.
+    await uploads.add({ file }, { id })
+  })
 }

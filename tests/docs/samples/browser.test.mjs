@@ -127,7 +127,7 @@ test('the outbox sends an order, and sends it again after the server has refused
 
 test('a job is uploaded after a retry, and a Web Worker makes a thumbnail', LIMIT, async (t) => {
   // tests/package/bundlers/photos.test.mjs builds with the last sample's settings.
-  const [add, retry, progress, worker] = samplesOf('docs/browser/jobs.md')
+  const [add, progress, retry, worker] = samplesOf('docs/browser/jobs.md')
   const lend = samplesOf('docs/browser/tabs.md')[1].replace('orders.js', 'thumbnails.js')
   const main = `let status = 503
     const fetch = async (url, { body }) => (console.log(status, await body.text()), new Response('', { status }))

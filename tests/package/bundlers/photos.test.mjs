@@ -87,11 +87,18 @@ test('every picture arrives intact, despite reloads and closed tabs offline', { 
   await choose(second, pictures.slice(7))
   await isIdle(second, 'resizes', 1)
   await second.getByText('paused while offline').waitFor()
+  await becomes(
+    () => second.locator('#uploads img').evaluateAll((all) => all.map((one) => Object(one).naturalWidth)),
+    Array(8).fill(1024),
+  )
+  await second.locator('#uploads li').last().getByRole('button', { name: 'Cancel' }).click()
+  await becomes(() => second.locator('#uploads li').count(), 7)
+  numbers.pop()
   assert.equal((await uploaded()).length, 1)
   assert.deepEqual(attempts, [], 'with waitWhileOffline, no upload is attempted')
 
   // The last tab closes in the middle of three uploads.
-  await second.evaluate(() => void (globalThis.fetch = () => new Promise(() => {})))
+  await second.evaluate(() => void (XMLHttpRequest.prototype.send = () => {}))
   await setOffline(second, false)
   await until('the uploads run', async () => /3 running, 0 failed/.test(await second.textContent('#uploads output')))
   await second.close()
@@ -103,8 +110,8 @@ test('every picture arrives intact, despite reloads and closed tabs offline', { 
     numbers.map((number) => [number, 150, 1024, 768]),
   )
   await becomes(() => third.locator('#album img').count(), numbers.length)
-  await third.getByText('0.png: This file is not a picture').waitFor()
+  await third.getByText('Failed: This file is not a picture').waitFor()
   await third.screenshot({ path: await resultFile('photos.png'), fullPage: true })
-  await third.getByRole('button', { name: 'Remove' }).click()
+  await third.getByRole('button', { name: 'Cancel' }).click()
   await isIdle(third, 'resizes', 0)
 })
