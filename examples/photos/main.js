@@ -61,7 +61,10 @@ function newRow(jobs, { id, data: { file } }) {
   row.dataset.id = id
   row.querySelector('b').textContent = file.name
   picture.src = URL.createObjectURL(file)
-  picture.onload = picture.onerror = () => URL.revokeObjectURL(picture.src)
+  picture.onload = picture.onerror = ({ type }) => {
+    URL.revokeObjectURL(picture.src)
+    picture.hidden = type === 'error'
+  }
   retry.onclick = () => jobs.retry(id)
   cancel.onclick = () => jobs.cancel(id)
   return row

@@ -40,10 +40,11 @@ impl JobsWithFiles {
         self.0.read(&Bytes::from(batches));
     }
 
-    /// `{ message, token }` of each job.
+    /// `{ message, token, bodyBytes }` of each job.
     pub fn all(&self) -> Array {
-        let job =
-            |(id, token): (u64, &str)| object(&[("message", (id as f64).into()), ("token", token.into())]);
+        let job = |(id, token, bytes): (u64, &str, u32)| {
+            object(&[("message", (id as f64).into()), ("token", token.into()), ("bodyBytes", bytes.into())])
+        };
         self.0.all().map(job).collect()
     }
 

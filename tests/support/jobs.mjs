@@ -2,7 +2,7 @@
 
 export const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
 
-/** Runs in the page, and gives it the globals `sdk`, `cluster`, `queues`, `jobs`, `fileOf`, `isWhole` and `storedFiles`. */
+/** Runs in the page, and gives it the globals `sdk`, `cluster`, `queues`, `jobs`, `fileOf`, `isWhole` and `storedFiles`. @param {any} [defaults] */
 export async function openInPage(defaults = {}) {
   const [sdk, amqp, { openJobs }] = await Promise.all(['index', 'amqp', 'jobs'].map((it) => import(`/sdk/${it}.js`)))
   const cluster = await sdk.createCluster({ name: 'album', brokers: 1 })
@@ -30,7 +30,7 @@ export async function openInPage(defaults = {}) {
 
 /** Calls a method of the page's jobs. @param {import('playwright-core').Page} page @param {string} method */
 export const call = (page, method, ...args) =>
-  page.evaluate(([name, all]) => globalThis.jobs[name](...all), [method, args])
+  page.evaluate(([name, all]) => globalThis.jobs[String(name)](...all), [method, args])
 
 /** @param {import('playwright-core').Page} page @returns {Promise<string[]>} */
 export const storedFiles = (page) => page.evaluate(() => globalThis.storedFiles())

@@ -66,9 +66,10 @@ impl JobsWithFiles {
         None
     }
 
-    /// Each message, with the name of its files.
-    pub fn all(&self) -> impl Iterator<Item = (u64, &str)> {
-        self.0.iter().map(|(id, job)| (*id, &*job.files))
+    /// Each message, with the name of its files and the bytes of its body.
+    pub fn all(&self) -> impl Iterator<Item = (u64, &str, u32)> {
+        let bytes = |job: &Job| job.entries.values().next()?.get(BODY_BYTES_AT..)?.try_get_u32().ok();
+        self.0.iter().map(move |(id, job)| (*id, &*job.files, bytes(job).unwrap_or(0)))
     }
 
     /// The keys and values that replace a message by one that has these files. `None` if its content is not whole.

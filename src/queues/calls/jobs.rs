@@ -235,13 +235,9 @@ impl JobQueue {
         self.release(queues, delivery);
         // A later job may have the same id.
         let is_same = |(_, entry): &(QueueId, Entry)| Self::added(queues, entry.message) == added;
-        let Some((at, Entry { message, .. })) = self.find(queues, id).filter(is_same) else { return false };
-        if !delete(queues, at, message, false)
-            && let Some(queue) = queues.queues.get_mut(&at)
-        {
-            queue.removed_while_held.insert(message);
-        }
-        true
+        self.find(queues, id)
+            .filter(is_same)
+            .is_some_and(|(at, entry)| delete(queues, at, entry.message, true))
     }
 
     /// Deletes a job. A running one stays, unless `also_running`. Its worker then still holds the delivery.

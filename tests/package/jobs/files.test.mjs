@@ -58,22 +58,43 @@ async function listed() {
   return Promise.all((await jobs.list()).map(describe))
 }
 
+/** Runs in the page. */
+async function moveFailed() {
+  const { jobs, fileOf, isWhole } = /** @type {any} */ (globalThis)
+  const files = []
+  const worker = jobs.work(({ data }) => Promise.reject(new Error(String(files.push(data)))))
+  await jobs.add(fileOf(7), { attempts: 1 })
+  await new Promise((resolve) => jobs.subscribe(({ failed }) => failed && resolve(null)))
+  await worker.close()
+  const [{ data }] = await jobs.failed()
+  await jobs.clear()
+  await jobs.add(data)
+  return (await isWhole(files[0])) && isWhole((await jobs.list())[0].data)
+}
+
 /** @param {(run: Function) => Promise<any>} inPage @param {() => Promise<unknown>} reload */
 async function checkFiles(inPage, reload) {
   await inPage(openInPage)
   await inPage(addAll)
   await reload()
   await inPage(openInPage)
-  assert.deepEqual(await inPage(listed), ['a 2-20000000.jpg true', 'b 4-100000.jpg true', 'c 5-9.jpg true'])
+  const expected = ['a 2-20000000.jpg true', 'b 4-100000.jpg true', 'c 5-9.jpg true']
+  assert.deepEqual(await inPage(listed), expected)
   await until('the cancelled file is gone', async () => `${await inPage(() => globalThis.storedFiles())}` === 'a,b')
   assert.deepEqual(await inPage(workOff), ['1-100000.jpg', '2-20000000.jpg', '4-100000.jpg', '5-9.jpg'])
   assert.deepEqual(await inPage(() => globalThis.storedFiles()), [])
+  assert.equal(await inPage(moveFailed), true, 'a program may keep a file after its job')
+  assert.deepEqual(await inPage(() => globalThis.cluster.destroy().then(() => indexedDB.databases())), [])
 }
 
 test('files outlast a reload, and go with their jobs', LIMIT, async (t) => {
   const { page } = await openTab(t)
   await page.reload()
-  await checkFiles(page.evaluate.bind(page), () => page.reload())
+  await checkFiles(
+    (run) => page.evaluate(`(${run})()`),
+    () => page.reload(),
+  )
+  await page.evaluate(openInPage)
   const huge = () => globalThis.jobs.add(new Blob(Array(1025).fill(new Blob([new Uint8Array(1 << 20)]))))
   await assert.rejects(page.evaluate(huge), /at most 1 GiB/)
   for (const end of ['jobs.clear()', 'jobs.close().then(() => cluster.reset())']) {
@@ -81,8 +102,6 @@ test('files outlast a reload, and go with their jobs', LIMIT, async (t) => {
     await page.evaluate(end)
     assert.deepEqual(await storedFiles(page), [], end)
   }
-  await page.evaluate('cluster.destroy()')
-  assert.deepEqual(await page.evaluate(() => indexedDB.databases()), [])
 })
 
 test('files outlast a reload in Firefox', LIMIT, async (t) => {

@@ -7,7 +7,7 @@ const GARBAGE_BYTES = 8 << 20
 const PAUSE_MS = 200
 const LIMIT_BYTES = 64 << 20
 
-const isChromium = /Chrome\//.test(globalThis.navigator?.userAgent ?? '')
+export const isChromium = /Chrome\//.test(globalThis.navigator?.userAgent ?? '')
 let garbage = 0
 let collectedAt = 0
 

@@ -49,7 +49,7 @@ export {
   topicExists,
   typed,
 } from './errors.js'
-export { countGarbage } from './garbage.js'
+export { countGarbage, isChromium } from './garbage.js'
 export { headerNamesOf, keepHeaderNames } from './header-names.js'
 export {
   DAY_MS,

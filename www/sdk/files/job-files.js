@@ -2,7 +2,7 @@
 // other cluster inside it.
 import { JobsWithFiles } from '../tabmq.js'
 import { JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
-import { JobFiles, jobFilesDatabase } from '../platform/index.js'
+import { JobFiles, jobFilesDatabase, whyLost } from '../platform/index.js'
 import { checkSize } from '../zip/index.js'
 import { jobFilePath } from './manifest.js'
 import { piecesOf } from './segments.js'
@@ -16,12 +16,12 @@ const BODY_BYTES_MAX = 16 << 20
 /**
  * Adds the files to a .zip, while no job is added or removed.
  * @param {string} cluster @param {(path: string, bytes: Uint8Array<ArrayBuffer>) => Promise<unknown>} add
- * @param {{ signal?: AbortSignal, zipBytes?: number, unreadable: (what: string, error: unknown, isAll?: true) => unknown }} options
+ * @param {{ signal?: AbortSignal, zipBytes?: number, unreadable: (what: string, error: unknown, isLost?: boolean) => unknown }} options
  *   zipBytes: so far, if the .zip must fit into memory
  */
 export async function saveJobFiles(cluster, add, { signal, zipBytes, unreadable }) {
   const stored = new JobFiles(cluster)
-  const failed = (/** @type {unknown} */ error) => void unreadable(jobFilesDatabase(cluster), error, true)
+  const failed = (/** @type {unknown} */ error) => void unreadable(jobFilesDatabase(cluster), error)
   // A restore may have stored the same files once more.
   const keys = [...new Map((await stored.keys([[]]).catch(failed))?.map((key) => [key[2], key])).values()]
   const blobs = (await stored.get(keys).catch(failed)) ?? []
@@ -29,7 +29,12 @@ export async function saveJobFiles(cluster, add, { signal, zipBytes, unreadable 
   /** @type {JobFile[]} */ const jobFiles = []
   for (const [at, [name, id, token]] of keys.entries()) {
     signal?.throwIfAborted()
-    const buffer = await blobs[at]?.arrayBuffer().catch((error) => void unreadable(`job '${id}' of '${name}'`, error))
+    const blob = blobs[at]
+    const buffer = await blob?.arrayBuffer().catch(async (error) => {
+      // Memory may be short for a file that is intact.
+      const isLost = (await whyLost(blob)) !== undefined
+      unreadable(`job '${id}' of '${name}'`, error, isLost)
+    })
     if (!buffer) continue
     await add(jobFilePath(jobFiles.length), new Uint8Array(buffer))
     jobFiles.push({ name, id, token, bytes: buffer.byteLength })
@@ -46,12 +51,27 @@ function checkRoom(bytes) {
   }
 }
 
-/** For a cluster that keeps them in its journal. @param {Saved[]} all */
-export function checkFitJournal(all) {
-  const large = all.find(({ bytes }) => bytes > BODY_BYTES_MAX)
+/** For a cluster that keeps them in its journal. @param {import('./restore.js').Topic} journal @param {Saved[]} all */
+export function checkFitJournal(journal, all) {
+  const { jobs, found } = jobsIn(journal, all)
+  jobs.free()
+  const large = found.find(({ bodyBytes, bytes }) => bodyBytes + bytes > BODY_BYTES_MAX)
   if (!large) return
-  const detail = `the files of job '${large.id}' of '${large.name}' have more than 16 MiB, which only a cluster on IndexedDB takes`
+  const detail = `job '${large.id}' of '${large.name}' has more than 16 MiB, which only a cluster on IndexedDB takes`
   throw new TabmqSnapshotError('large', { detail })
+}
+
+/** The journal's jobs that have their files in the snapshot. @param {import('./restore.js').Topic} journal @param {Saved[]} all */
+function jobsIn({ files, facts }, all) {
+  const [jobs, byToken] = [new JobsWithFiles(), new Map(all.map((saved) => [saved.token, saved]))]
+  for (const path of facts.partitions[0].logs)
+    for (const { from, to } of piecesOf(path, files[path])) jobs.read(files[path].subarray(from, to))
+  /** @type {{ message: number, token: string, bodyBytes: number }[]} */ const listed = jobs.all()
+  const found = listed.flatMap((job) => {
+    const saved = byToken.get(job.token)
+    return saved ? { ...saved, ...job } : []
+  })
+  return { jobs, found }
 }
 
 /**
@@ -81,16 +101,12 @@ export function withJobFiles(cluster, all, work, signal) {
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {import('./restore.js').Topic} journal
  * @param {Saved[]} all @param {{ time: number, signal?: AbortSignal }} options time: of the records
  */
-export async function putIntoJournal(cluster, { files, facts }, all, { time, signal }) {
-  const byToken = new Map(all.map(({ token, file }) => [token, file]))
-  const jobs = new JobsWithFiles()
+export async function putIntoJournal(cluster, journal, all, { time, signal }) {
+  const { jobs, found } = jobsIn(journal, all)
   const producer = cluster.kafka({ clientId: 'tabmq-snapshot' }).producer()
   try {
-    for (const path of facts.partitions[0].logs)
-      for (const { from, to } of piecesOf(path, files[path])) jobs.read(files[path].subarray(from, to))
-    for (const { message, token } of jobs.all()) {
-      const file = byToken.get(token)
-      for (const record of file ? jobs.records(message, file.subarray(0, file.length)) : []) {
+    for (const { message, file } of found) {
+      for (const record of jobs.records(message, file.subarray(0, file.length))) {
         signal?.throwIfAborted()
         const messages = [{ ...record, partition: 0, timestamp: String(time) }]
         await producer.send({ topic: JOURNAL_TOPIC, acks: -1, messages })

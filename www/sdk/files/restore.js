@@ -98,7 +98,7 @@ export async function restore(cluster, file, given, target) {
   async function run({ admin, signal, tell }) {
     const { manifest, files, jobFiles } = read(file[FILES] ?? (await unzipped(file, signal)))
     const { storedAs } = cluster[QUEUE_LINK]
-    if (!storedAs) checkFitJournal(jobFiles)
+    const needsFiles = (/** @type {string} */ topic) => topic === JOURNAL_TOPIC && !storedAs && jobFiles.length > 0
     let replaced = resets ? [] : await inTheWay(admin, manifest)
     const count = manifest.topics.length
     /** @type {Topic[]} */
@@ -119,6 +119,7 @@ export async function restore(cluster, file, given, target) {
       })
       compare(entry, index, files[topic], facts)
       topics.push({ ...entry, configs: configsToRestore({ ...entry, facts }), files: files[topic], facts })
+      if (needsFiles(topic)) checkFitJournal(topics[index], jobFiles)
     }
     const began = Date.now()
     const write = () => unfinished.recorded(admin, () => planOf(admin, topics, manifest.groups, began), change)
@@ -129,8 +130,7 @@ export async function restore(cluster, file, given, target) {
         for (const [index, topic] of topics.entries()) {
           tell('writing', topic.topic, count + index, 2 * count)
           await restoring.topic(topic)
-          if (topic.topic === JOURNAL_TOPIC && !storedAs && jobFiles.length > 0)
-            await putIntoJournal(cluster, topic, jobFiles, { time: began, signal })
+          if (needsFiles(topic.topic)) await putIntoJournal(cluster, topic, jobFiles, { time: began, signal })
         }
         await restoring.positions(manifest.positions, began)
         await restoring.groups(manifest.groups)

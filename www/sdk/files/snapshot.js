@@ -202,9 +202,9 @@ function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
   })
 }
 
-/** A file that the browser has lost fails only its own job. @param {string} what @param {unknown} error @param {true} [isAll] */
-function unreadable(what, error, isAll) {
-  if (isAll)
+/** A file that the browser has lost fails only its own job. @param {string} what @param {unknown} error @param {boolean} [isLost] */
+function unreadable(what, error, isLost) {
+  if (!isLost)
     throw new KafkaJSError(coded('storedUnreadable', "{name} can't be read: {cause}", { name: what, cause: error }))
   console.warn(`tabmq: the snapshot lacks the file of ${what}, which can't be read: ${messageOf(error)}`)
 }

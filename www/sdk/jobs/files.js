@@ -1,6 +1,7 @@
 // The stored files of the jobs of one name. platform/job-files.js has the rule for when they can be deleted.
-import { messageOf } from '../base/index.js'
-import { JobFiles, randomText } from '../platform/index.js'
+import { isChromium, messageOf } from '../base/index.js'
+import { JobFiles, randomText, whyLost } from '../platform/index.js'
+import { BYTES_MAX } from './data.js'
 
 /** The most ids in one request. */
 const PAGE_COUNT = 1000
@@ -72,7 +73,7 @@ export class Files {
   collect(id) {
     if (this.#due.push(id === undefined ? [this.#name] : [this.#name, id]) > 1) return this.collected
     const collect = async () => {
-      const keys = await this.#stored.settledKeys(this.#due.splice(0))
+      const keys = await this.#stored.settledKeys(this.#due.splice(0), ([, id]) => this.collect(id))
       const unused = await this.unused(keys.map(([, id]) => id))
       await this.#stored.delete(keys.filter(([, id]) => unused.has(id)))
     }
@@ -80,16 +81,19 @@ export class Files {
   }
 }
 
-/**
- * A row may outlast the file that holds its bytes, and an upload would then only report a network error.
- * @param {Blob | undefined} blob @returns {Promise<Blob>}
- */
+/** An upload of a lost file would only report a network error. @param {Blob | undefined} blob */
 export async function readable(blob) {
-  if (!blob) throw new LostFileError()
-  const end = await blob
-    .slice(-1)
-    .arrayBuffer()
-    .catch((error) => Promise.reject(new LostFileError(error)))
-  if (end.byteLength === 0) throw new LostFileError('it is cut short')
-  return blob
+  const why = blob && (await whyLost(blob))
+  if (!blob || why) throw new LostFileError(why)
+  return lasting(blob)
+}
+
+/** A program may keep a file after its job. Only Chromium can read a Blob whose row is deleted, so others get a copy. @param {Blob} blob */
+export async function lasting(blob) {
+  return isChromium || blob.size > BYTES_MAX
+    ? blob
+    : blob.arrayBuffer().then(
+        (bytes) => new Blob([bytes]),
+        () => blob,
+      )
 }

@@ -30,6 +30,8 @@ export class Jobs {
   /** Those that have listeners. @type {Set<LiveList>} */ #lists = new Set()
   /** @type {Set<{ name: string, listener: Function }>} */ #listeners = new Set()
   /** Resolves when the earlier calls are with the connection. @type {Promise<unknown>} */ #sent = Promise.resolve()
+  /** The last `add` under way for each id that the program has chosen. @type {Map<string, Request>} */ #adding =
+    new Map()
   #idPrefix = randomText()
   #lastId = 0
   /** @type {Promise<void> | undefined} */ #closing
@@ -94,7 +96,12 @@ export class Jobs {
     const id = own ?? `${this.#idPrefix}-${++this.#lastId}`
     const [note, isRepeat] = [JSON.stringify(stored), own !== undefined]
     const request = { op: 'add', id, delay, note, contentType: body.contentType, isRepeat }
-    await (body.apart ? this.#addWithFiles(request, body, body.apart) : this.#call(request, body))
+    if (own) this.#adding.set(own, request)
+    try {
+      await (body.apart ? this.#addWithFiles(request, body, body.apart) : this.#call(request, body))
+    } finally {
+      if (own && this.#adding.get(own) === request) this.#adding.delete(own)
+    }
     return id
   }
 
@@ -152,9 +159,10 @@ export class Jobs {
     const count = Math.min(limit, (await this.counts()).failed)
     const all = []
     for (let tag = 0; all.length < count;) {
+      /** @type {import('./connection.js').Parts} */
       const { jobs } = (await this.#call({ op: 'failed', tag, count: Math.min(PAGE_COUNT, count - all.length) })).parts
       if (jobs.length === 0) break
-      for (const [{ id, failure }, { data }] of await contentsOf(jobs, this.#files))
+      for (const [{ id, failure }, { data }] of await contentsOf(jobs, this.#files, true))
         all.push({ id, error: errorIn(failure), attempts: attemptsIn(failure), data })
       tag = jobs[jobs.length - 1].tag
     }
@@ -279,7 +287,9 @@ export class Jobs {
     checked(this.#link, () => {
       if (id === undefined || !ID.check(id)) throw new TabmqOptionError('id', "must be a job's id")
     })
-    const { ok, isRepeat } = await this.#call({ op, id })
+    // An upload must not go on while the files of other jobs are being stored.
+    const overtakes = op === 'cancel' && !this.#adding.has(id)
+    const { ok, isRepeat } = await (overtakes ? this.#connection.call({ op, id }) : this.#call({ op, id }))
     if (op !== 'retry') this.#files?.collect(id)
     // After `cancel`, the job is gone in any case.
     if (ok || !isRepeat || op === 'cancel') return ok

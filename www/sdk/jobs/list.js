@@ -3,7 +3,7 @@ import { messageOf } from '../base/index.js'
 import { Store } from '../outbox/index.js'
 import { decode } from './data.js'
 import { attemptsIn, errorIn } from './failure.js'
-import { LostFileError } from './files.js'
+import { LostFileError, lasting } from './files.js'
 import { STATES } from './options.js'
 
 /** The most jobs of one request. */
@@ -21,11 +21,13 @@ const PAUSE_MS = 50
 
 /**
  * The data of these jobs, without reading their files. Those that have ended meanwhile are left out.
- * @param {Delivery[]} jobs @param {Files} files @returns {Promise<Map<Delivery, Content>>}
+ * @param {Delivery[]} jobs @param {Files} files @param {boolean} [mustLast] the files outlast their jobs
+ * @returns {Promise<Map<Delivery, Content>>}
  */
-export async function contentsOf(jobs, files) {
+export async function contentsOf(jobs, files, mustLast = false) {
   const filed = jobs.filter((job) => job.files)
   const found = (await files?.get(filed)) ?? []
+  if (mustLast) for (const [at, blob] of found.entries()) found[at] = blob && (await lasting(blob))
   const blobs = new Map(filed.map((job, at) => [job, found[at]]))
   const ended = await files?.unused(filed.filter((job) => !blobs.get(job)).map(({ id }) => id))
   /** @param {Delivery} job @returns {Content} */

@@ -167,6 +167,8 @@ export class JobWorker {
       const files = delivery.files ? await readable((await this.#files?.get([delivery]))?.[0]) : undefined
       data = decode(delivery.contentType, delivery.body, files)
     } catch (error) {
+      // Another tab may be storing a video.
+      if (Object(error).name === 'TimeoutError') return this.#release(attempt, 0)
       // Storage that fails now may work later.
       const mayPass = tagOf(error) === 'DOMException'
       return this.#fail(id, attempt, number, { error }, mayPass ? options : undefined)
@@ -239,13 +241,14 @@ export class JobWorker {
     const note = failureNote(error, attempts)
     const reply = await this.#tell({ op: 'fail', id, tag: attempt.tag, delay, note: JSON.stringify(note) })
     // A full disk records no failure. The job stays where it is, because its success would make room.
-    if (!reply?.ok) await this.#release(attempt, reply || this.#isPaused ? 0 : PAUSE_MS)
+    if (!reply?.ok) await this.#release(attempt, reply ? 0 : Math.max(PAUSE_MS, waitMs))
     else if (delay === undefined) this.#failures.add(note.message)
   }
 
   /** Gives up a delivery. If its job still exists, it runs again, which costs no attempt. @param {Attempt} attempt @param {number} ms */
   async #release(attempt, ms) {
-    if (ms > 0) await new Promise((resolve) => setTimeout(resolve, ms))
+    for (let left = ms; left > 0 && !this.#isPaused && !attempt.isLost && !attempt.isCancelled; left -= PAUSE_MS)
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
     if (!attempt.isLost) this.#tell({ op: 'release', tag: attempt.tag })
   }
 

@@ -31,7 +31,7 @@ export {
 export { workerText } from './embedded.js'
 export { WASM_NAME } from './file-names.js'
 export { wasmFile } from './file-urls.js'
-export { JobFiles, jobFilesDatabase, randomText } from './job-files.js'
+export { JobFiles, jobFilesDatabase, randomText, whyLost } from './job-files.js'
 export { moduleAt } from './modules.js'
 export { importRegistry } from './registry-import.js'
 export { asking, endWith, sleep, within } from './waiting.js'

@@ -23,6 +23,16 @@ export const randomText = () =>
 /** The keys that begin with these parts. An array sorts after all texts. @param {string[]} parts */
 const rangeOf = (parts) => IDBKeyRange.bound(parts, [...parts, []])
 
+/** A row may outlast the file that holds its bytes. Undefined if it has not. @param {Blob} blob @returns {Promise<unknown>} */
+export const whyLost = (blob) =>
+  blob
+    .slice(-1)
+    .arrayBuffer()
+    .then(
+      ({ byteLength }) => (byteLength > 0 ? undefined : 'it is cut short'),
+      (error) => error,
+    )
+
 export class JobFiles {
   #database
 
@@ -57,12 +67,22 @@ export class JobFiles {
     return /** @type {Key[]} */ (found.flat())
   }
 
-  /** The keys whose writers have ended. @param {string[][]} beginnings */
-  async settledKeys(beginnings) {
+  /** The keys whose writers have ended. `later` gets each other key when its writer has. @param {string[][]} beginnings @param {(key: Key) => void} [later] */
+  async settledKeys(beginnings, later) {
     const keys = await this.keys(beginnings)
     const { held = [] } = keys.length > 0 ? await navigator.locks.query() : {}
     const locks = new Set(held.map(({ name }) => name))
-    return keys.filter(([, , , lock]) => !locks.has(`${this.#database}/${lock}`))
+    return keys.filter((key) => {
+      const lock = `${this.#database}/${key[3]}`
+      if (later && locks.has(lock))
+        navigator.locks
+          .request(lock, () => {})
+          .then(
+            () => later(key),
+            () => {},
+          )
+      return !locks.has(lock)
+    })
   }
 
   /** @param {Key[]} keys */
@@ -83,6 +103,8 @@ export class JobFiles {
       try {
         const transaction = database.transaction(STORE, mode, { durability: bytes ? 'strict' : 'relaxed' })
         const requests = ask(transaction.objectStore(STORE))
+        // Or a page that is busy now would keep the store locked.
+        transaction.commit?.()
         await new Promise((resolve, reject) => {
           transaction.oncomplete = resolve
           transaction.onabort = () => reject(transaction.error ?? new Error('the browser has aborted the request'))
