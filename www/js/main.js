@@ -9,6 +9,7 @@ import { explainWaits } from './kit/waiting.js'
 import { appLive, joinLive, openLive } from './source/live.js'
 import { FIRST, isLinkCluster, isOwn, opening } from './state/clusters.js'
 import { begin as measureLags } from './state/lag.js'
+import { rememberMembers } from './state/memberships.js'
 import { hindranceOfChanges } from './state/hindrances.js'
 import { LiveLedger } from './state/ledger/ledger.js'
 import { Store } from './state/store.js'
@@ -50,6 +51,7 @@ try {
   app.isPlayground = app.source.can('runInBrowser') && !host?.lease && (storage === 'memory' || isOwn(name))
   app.store = new Store(app.source)
   measureLags()
+  rememberMembers()
   explainWaits(hindranceOfChanges)
   if (app.source.onReceipt) app.ledger = new LiveLedger(app.source)
   app.demo = new Demo()

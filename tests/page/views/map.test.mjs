@@ -3,8 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import amqplib from 'amqplib'
 import { Rates } from '../../../www/js/queues/traffic-rates.js'
+import { encode, read } from '../../../www/js/setups/scenario.js'
 import { Graph } from '../../../www/js/views/map/graph.js'
 import { Layouts } from '../../../www/js/views/map/layout.js'
+import { mermaidOf } from '../../../www/js/views/map/mermaid.js'
 import { openChromium, startSite, temporaryProfile } from '../../support/browser.mjs'
 import { defer, open } from '../../support/node.mjs'
 import { becomes, openPage, picture, ready, says, switchTo, violations } from '../../support/page.mjs'
@@ -60,8 +62,7 @@ test(
     await page.waitForSelector(`${card('service:payment')} .map-face:focus`)
 
     for (const broker of ['rabbitmq', 'activemq']) {
-      await page.click(`[data-run-on=${broker}]`)
-      await page.waitForSelector(`[data-switch=${broker}][aria-current]`)
+      await switchTo(page, broker)
       await draws(page, ...shop('queue'))
       await ships(page)
     }
@@ -77,6 +78,9 @@ test(
     await ships(guest)
     await guest.dragAndDrop(card('queue:orders'), card('service:shipping'))
     await says(guest, card('queue:orders'), /Leads to payment, shipping/)
+    await guest.dragAndDrop(card('queue:paid'), card('service:shop'))
+    await says(guest, 'dialog', /Give shop an input\?.*It is a source/)
+    await guest.click('dialog button:text-is("Cancel")')
     await guest.click(`${card('service:payment')} .map-face`)
     await guest.click('.map-dock [data-do=crash]')
     await says(guest, card('service:payment'), /killed/)
@@ -88,6 +92,85 @@ test(
     await guest.click('tabmq-map [data-do=presets]')
     await guest.click('[data-preset=cafe]')
     await says(guest, 'tabmq-rabbitmq [data-sentence]', /cake/)
+  },
+)
+
+/** Waits for the cards of the followed message's route. @param {Page} page @param {string[]} ids */
+const lights = (page, ...ids) =>
+  becomes(
+    () => page.$$eval('.map-card[data-route]', (all) => all.map(({ dataset }) => dataset.node).sort()),
+    ids.sort(),
+  )
+
+/** @param {Page} page @param {string} id @param {string} text */
+async function sendTo(page, id, text) {
+  await page.click(`${card(id)} .map-face`)
+  await page.fill('.map-dock [name=message]', text)
+  await page.keyboard.press('Enter')
+}
+
+test(
+  'a typed message lights up its route on each broker, with branches and retries',
+  { timeout: 240_000 },
+  async (t) => {
+    /** @param {string} name */
+    const topic = (name) => [{ kind: 'topic', name }]
+    const services = [
+      { name: 'payment', inputs: topic('orders'), outputs: topic('payment.completed') },
+      { name: 'shipping', inputs: topic('payment.completed') },
+      { name: 'email', inputs: topic('payment.completed'), failureRate: 1, retry: { retries: 2, delayMs: 50 } },
+      { name: 'audit', instances: 4, inputs: topic('logins') },
+    ]
+    const link = `/?lang=en#/share?view=map&scenario=${encode(read({ brokers: 1, services }).scenario)}`
+    const page = await (await openChromium(t)).open(`${(await startSite(t)).url}${link}`)
+    await linkIsOpen(page)
+    const readers = ['service:payment', 'service:shipping', 'service:email']
+    await says(page, card('service:audit'), /idle ?1/)
+    await sendTo(page, 'topic:orders', 'mine')
+    await lights(page, 'topic:orders', 'topic:payment.completed', ...readers)
+    await says(
+      page,
+      '.message-column > :first-child',
+      /^Across services.*payment → payment.completed.*email → email.dlq/,
+    )
+    await says(page, `${card('service:email')} .map-visits`, /^×3$/)
+    await page.waitForSelector('[data-side=dead][data-route]')
+    await picture(page, 'map-route-kafka.png')
+    assert.deepEqual(await violations(page), [])
+    await page.keyboard.press('Escape')
+    await lights(page)
+
+    await switchTo(page, 'rabbitmq')
+    await sendTo(page, 'queue:orders', 'mine')
+    await lights(page, 'queue:orders', 'exchange:payment.completed', ...readers)
+    await says(page, `${card('service:email')} .map-visits`, /^×3$/)
+    for (const side of ['queue', 'retry', 'dead'])
+      await page.waitForSelector(`${card('service:email')} [data-side=${side}][data-route]`)
+    await picture(page, 'map-route-rabbitmq.png')
+
+    await switchTo(page, 'activemq')
+    await sendTo(page, 'topic:VirtualTopic.payment.completed', 'mine')
+    await lights(page, 'topic:VirtualTopic.payment.completed', 'service:shipping', 'service:email')
+    await page.waitForSelector('[data-side=dead][data-route]')
+    await picture(page, 'map-route-activemq.png')
+
+    // The detailed picture's form begins a trace too.
+    for (const [broker, place] of [
+      ['activemq', 'queue:orders'],
+      ['kafka', 'topic:orders'],
+    ]) {
+      await page.keyboard.press('Escape')
+      await switchTo(page, broker)
+      await page.click(`${card(place)} .map-face`)
+      await page.click('.map-dock [data-do=messages]')
+      if (broker === 'activemq') await page.selectOption('.play-form select', { label: 'orders (queue)' })
+      await page.fill('.play-form [name=message]', 'typed')
+      await page.keyboard.press('Enter')
+      await page.getByText('typed', { exact: true }).first().click()
+      await says(page, '[data-trace]', /orders.*payment → /)
+      await page.click('[data-do=map]')
+      await page.waitForSelector('.map-drawing')
+    }
   },
 )
 
@@ -137,12 +220,100 @@ test('the map of an app shows its backlogs, and takes none of its messages', asy
   await billing.end()
   await says(page, '[data-sentence]', /billing is down/)
   await page.click(`${card('queue:invoices')} .map-face`)
+  await page.click('.map-dock [data-do=latest]')
+  await lights(page, 'service:<b>shop</b>', 'exchange:amq.topic', 'queue:invoices', 'service:billing')
+  await page.click('.map-dock [data-do=messages]')
   await page.waitForSelector('tabmq-queue-picture [data-node="queue:invoices"]')
   assert.deepEqual(await shop.checkQueue('invoices'), { queue: 'invoices', messageCount: 30, consumerCount: 0 })
   assert.deepEqual(
     (await admin.listGroups()).groups.map(({ groupId }) => groupId),
     ['stuck'],
   )
+})
+
+test('the map of an app shows what is lost, and keeps a stopped service in one piece', async (t) => {
+  const cluster = await open(t, { brokers: 1 })
+  const addresses = await cluster.listen({ port: 0, amqpPort: 0 })
+  const url = await cluster.ui()
+  const admin = cluster.kafka().admin()
+  await admin.createTopics({
+    topics: ['orders', 'paid', 'old'].map((topic) => ({ topic, numPartitions: 1, replicationFactor: 1 })),
+  })
+  const shop = cluster.kafka({ clientId: 'shop' })
+  const transaction = await shop.producer({ transactionalId: 'shop' }).transaction()
+  await transaction.send({ topic: 'orders', messages: [{ value: 'tea' }] })
+  await transaction.commit()
+  const payment = cluster.kafka({ clientId: 'payment-service' })
+  const [consumer, producer] = [payment.consumer({ groupId: 'payment' }), payment.producer()]
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({
+    eachMessage: async ({ message: { value } }) => void (await producer.send({ topic: 'paid', messages: [{ value }] })),
+  })
+
+  const page = await (await openChromium(t)).open(`${url}&lang=en#/map`)
+  await ready(page)
+  const chain = ['service:shop', 'topic:orders', 'service:payment', 'topic:paid']
+  await draws(page, ...chain)
+  await consumer.disconnect()
+  await says(page, card('service:payment'), /disconnected/)
+  await draws(page, ...chain)
+  // A client such as kafkajs commits the offset of the transaction's marker.
+  await admin.setOffsets({ groupId: 'payment', topic: 'orders', partitions: [{ partition: 0, offset: '0' }] })
+  await says(page, '[data-sentence]', /payment is down/)
+  await admin.setOffsets({ groupId: 'payment', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
+  await says(page, `${card('topic:orders')} [data-backlog]`, /^0$/)
+
+  await shop.producer().send({ topic: 'old', messages: Array.from({ length: 100 }, () => ({ value: 'tea' })) })
+  for (const groupId of ['billing', 'stock']) {
+    const member = shop.consumer({ groupId })
+    await member.subscribe({ topic: 'paid', fromBeginning: true })
+    await member.run({ eachMessage: async () => {} })
+  }
+  await says(page, '[data-sentence]', /Give each service its own client id/)
+  await admin.setOffsets({ groupId: 'late', topic: 'old', partitions: [{ partition: 0, offset: '5' }] })
+  await admin.deleteTopicRecords({ topic: 'old', partitions: [{ partition: 0, offset: '100' }] })
+  await says(page, '[data-sentence]', /^95 messages are lost.*before late had committed/)
+  await says(page, `${card('topic:old')} [data-backlog]`, /^0$/)
+
+  const connection = await amqplib.connect(String(addresses.amqpUrl), { clientProperties: { connection_name: 'web' } })
+  connection.on('error', () => {})
+  defer(t, () => connection.close().catch(() => {}))
+  const channel = await connection.createConfirmChannel()
+  await channel.assertQueue('quotes', { messageTtl: 1 })
+  await channel.assertQueue('latest', { maxLength: 1 })
+  for (const queue of ['quotes', 'latest']) await channel.bindQueue(queue, 'amq.topic', 'order.created')
+  for (const [key, count] of Object.entries({ 'order.created': 3, 'orders.created': 7 }))
+    for (let n = 0; n < count; n++) channel.publish('amq.topic', key, Buffer.from('tea'))
+  await switchTo(page, 'rabbitmq')
+  await says(page, card('exchange:amq.topic'), /unroutable ?7/)
+  await says(page, card('queue:quotes'), /expired ?3/)
+  await says(page, card('queue:latest'), /overflowed ?2/)
+  await says(page, '[data-sentence]', /^7 messages are lost. From amq.topic, no route/)
+  await picture(page, 'map-losses.png')
+  await page.click(`${card('exchange:amq.topic')} .map-face`)
+  await page.click('.map-dock [data-do=latest]')
+  await says(page, '[data-sentence]', /was lost at amq.topic/)
+  assert.deepEqual(await violations(page), [])
+})
+
+test("a subscriber's own queue is a part of its card, and Mermaid has it again", () => {
+  const graph = new Graph()
+  const exchange = graph.node({ kind: 'exchange', name: 'paid' })
+  for (const [queue, reader] of [
+    ['paid.email', 'email'],
+    ['invoices', 'say "hi"'],
+  ]) {
+    const node = graph.node({ kind: 'queue', name: queue })
+    graph.edge(exchange, node, 'order.#')
+    graph.edge(node, graph.node({ kind: 'service', name: reader }))
+  }
+  graph.fold()
+  assert.deepEqual([...graph.nodes.keys()], ['exchange:paid', 'service:email', 'queue:invoices', 'service:say "hi"'])
+  assert.deepEqual(mermaidOf(graph).trim().split('\n  '), [
+    'flowchart LR',
+    ...['n1{{"paid"}}', 'n2["invoices"]', 'n3(["say #34;hi#34;"])', 'n4["paid.email"]', 'n5(["email"])'],
+    ...['n1 -->|"order.#35;"| n2', 'n2 --> n3', 'n1 -->|"order.#35;"| n4', 'n4 --> n5'],
+  ])
 })
 
 test('of 1,000 topics, the map draws the bottleneck, and the filter finds any other', () => {

@@ -158,7 +158,11 @@ class Header extends View {
 
   #switch() {
     const link = (/** @type {Broker} */ one) =>
-      html`<a href=${this.#counterpart(one)} data-switch=${one} aria-current=${one === this.broker ? 'true' : nothing}
+      html`<a
+        href=${this.#counterpart(one)}
+        data-switch=${one}
+        @click=${(/** @type {MouseEvent} */ event) => !event.ctrlKey && !event.metaKey && !event.shiftKey && this.#takesAlong(one) && event.preventDefault()}
+        aria-current=${one === this.broker ? 'true' : nothing}
         >${BROKER_NAMES[one]}</a
       >`
     return html`<nav class="broker-switch" aria-label=${t('shell.broker')}>${BROKERS.map(link)}</nav>`
@@ -174,8 +178,17 @@ class Header extends View {
     return `#/${this.shown === 'traffic' ? traffic : last === traffic ? first : last}`
   }
 
+  /** True if the shown view goes to that broker by itself, as the map does with its system. @param {Broker} other */
+  #takesAlong(other) {
+    const view = /** @type {(Element & { takeTo?: (broker: Broker) => boolean }) | null} */ (
+      document.querySelector('main > .view')
+    )
+    return Boolean(view?.takeTo?.(other))
+  }
+
   #nextBroker() {
-    if (this.#hasSwitch) navigate(this.#counterpart(BROKERS[(BROKERS.indexOf(this.broker) + 1) % BROKERS.length]))
+    const next = BROKERS[(BROKERS.indexOf(this.broker) + 1) % BROKERS.length]
+    if (this.#hasSwitch && !this.#takesAlong(next)) navigate(this.#counterpart(next))
   }
 
   /** @param {string} entry @param {Broker} of */

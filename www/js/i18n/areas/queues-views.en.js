@@ -24,7 +24,7 @@ export default {
   'queues.add': 'Add',
   'queues.add.exchange': 'Add an exchange',
   'queues.add.queue': 'Add a queue',
-  'queues.add.consumer': 'Add a consumer',
+  'queues.add.consumer': 'Add a service that reads',
   'queues.sendHere': 'Send to this exchange',
   'queues.settings': 'Settings…',
   'queues.apply': 'Apply',

@@ -20,7 +20,7 @@ export default {
   'queues.add': '추가',
   'queues.add.exchange': '익스체인지 추가',
   'queues.add.queue': '큐 추가',
-  'queues.add.consumer': '컨슈머 추가',
+  'queues.add.consumer': '읽는 서비스 추가',
   'queues.sendHere': '이 익스체인지로 보내기',
   'queues.settings': '설정…',
   'queues.apply': '적용',

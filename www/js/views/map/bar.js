@@ -14,7 +14,9 @@ export function playBar(broker, { vhost = '', isMap = false, more = '' } = {}) {
   const map = broker === 'kafka' ? '#/map' : `#/map/${broker}${end}`
   return html`<div class="play-bar">
     <nav aria-label=${t('nav.play')}>
-      <a href="${playAddress(broker)}${end}" aria-current=${isMap ? nothing : 'page'}>${t('nav.detail')}</a>
+      <a href="${playAddress(broker)}${end}" aria-current=${isMap ? nothing : 'page'}
+        >${t(broker === 'kafka' ? 'nav.topic' : 'nav.queues')}</a
+      >
       <a href=${map} data-do="map" aria-current=${isMap ? 'page' : nothing}>${t('nav.map')}</a>
     </nav>
     ${app.isPlayground && app.source.can('demos') ? html`<tabmq-presets broker=${broker}></tabmq-presets>` : ''} ${more}

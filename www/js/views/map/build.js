@@ -4,7 +4,7 @@ import { t } from '../../i18n/index.js'
 import { confirm } from '../../kit/dialog.js'
 import { attempt } from '../../kit/toasts.js'
 import { editService } from '../services/index.js'
-import { KINDS, isActive, isSamePlace } from '../../services/model.js'
+import { KINDS, isActive, isSamePlace, isSource } from '../../services/model.js'
 import { isDown } from './graph.js'
 import { nameOf } from './words.js'
 
@@ -57,6 +57,10 @@ export async function connect(services, graph, from, to) {
   /** @param {Node} node @param {'inputs' | 'outputs'} list @param {Place} place */
   async function add({ own }, list, place) {
     if (!own || own[list].some((one) => isSamePlace(one, place))) return true
+    if (list === 'inputs' && isSource(own)) {
+      const [title, text] = [t('map.sourceTitle', { name: own.name }), t('map.sourceText')]
+      if (!(await confirm({ title, text, action: t('map.connect') }))) return false
+    }
     const service = { ...own, [list]: [...own[list], place] }
     // The form asks for the key.
     if (place.kind === 'exchange') return edit(services, service)

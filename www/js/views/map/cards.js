@@ -4,7 +4,8 @@ import { repeat } from 'lit/directives/repeat.js'
 import { number, t } from '../../i18n/index.js'
 import { css } from '../../kit/css.js'
 import { isDown, isUnread } from './graph.js'
-import { countOf, nameOf, perSecond } from './words.js'
+import { rowsOf } from './layout.js'
+import { countOf, linesOf, nameOf, perSecond } from './words.js'
 
 /**
  * @typedef {import('./types.js').Node} Node
@@ -26,6 +27,9 @@ const CELLS = 12
 /** @param {number} length */
 const em = (length) => `${length.toFixed(2)}em`
 
+/** @param {Node} node */
+const isOnRoute = ({ visits, folded }) => visits !== undefined || folded.some((edge) => edge.isOnRoute)
+
 /** @param {Node[]} nodes @param {Edge[]} edges @param {import('./types.js').Layout & { scale: number }} layout @param {Context} context */
 export function drawing(nodes, edges, { width, height, scale, isDown, boxes, lines }, context) {
   // The Tab key follows the messages.
@@ -33,8 +37,9 @@ export function drawing(nodes, edges, { width, height, scale, isDown, boxes, lin
     const { x = 0, y = 0 } = boxes.get(id) ?? {}
     return isDown ? y * width + x : x * height + y
   }
+  const hasRoute = nodes.some(isOnRoute)
   return html`<div
-    class="map-drawing ${isDown ? 'downwards' : ''} ${edges.length > MOVING_MAX ? '' : 'moving'}"
+    class="map-drawing ${isDown ? 'downwards' : ''} ${hasRoute ? 'following' : ''} ${edges.length > MOVING_MAX ? '' : 'moving'}"
     ${css({ width: em(width), height: em(height), 'font-size': `${scale}rem` })}
   >
     <svg viewBox="0 0 ${width} ${height}" aria-hidden="true">
@@ -57,10 +62,10 @@ export function drawing(nodes, edges, { width, height, scale, isDown, boxes, lin
 }
 
 /** @param {Edge} edge @param {{ path: string, tip: string }} [shape] */
-function line({ from, to, rate, side, isBehind }, shape) {
+function line({ from, to, rate, side, isBehind, isOnRoute }, shape) {
   const isOff = isDown(from) || isDown(to)
   const pace = !rate || isOff || side ? '' : rate < 30 ? 'flows' : 'flows fast'
-  return svg`<g class="map-line ${pace} ${side || isOff ? 'dashed' : ''} ${isBehind ? 'behind' : ''}">
+  return svg`<g class="map-line ${pace} ${side || isOff ? 'dashed' : ''} ${isBehind ? 'behind' : ''}" ?data-route=${isOnRoute}>
     <path d=${shape?.path} /><path class="map-tip" d=${shape?.tip} />
     ${pace && svg`<path class="map-dots" d=${shape?.path} />`}
   </g>`
@@ -78,16 +83,19 @@ export const cards = (nodes, context, boxes) =>
 
 /** @param {Node} node @param {Context} context @param {import('./types.js').Point & { width: number, height: number }} [box] */
 function card(node, context, box) {
-  const { id, kind, own, ins, outs, folded } = node
-  const isBehind = isUnread(node) || [...ins, ...outs].some((edge) => edge.isBehind)
+  const { id, kind, own, ins, outs, folded, losses, visits = 0, endsRoute } = node
+  const isBehind = isUnread(node) || [...ins, ...outs.filter(({ queue }) => !queue)].some((edge) => edge.isBehind)
   const connect = t('map.connectFrom', { name: nameOf(node) })
   return html`<li
-    class="map-card map-${kind} ${isBehind ? 'behind' : ''} ${context.picked === id ? 'picked' : ''}"
+    class="map-card map-${kind} ${isBehind ? 'behind' : ''} ${losses.length ? 'loses' : ''} ${context.picked === id ? 'picked' : ''}"
     data-node=${id}
+    data-route=${endsRoute ? 'lost' : isOnRoute(node) ? '' : nothing}
     data-state=${stateOf(node) || nothing}
     ${css(box ? { left: em(box.x - box.width / 2), top: em(box.y - box.height / 2), width: em(box.width), height: em(box.height) } : {})}
   >
     ${kind === 'service' ? service(node, context) : place(node, context)} ${folded.map((edge) => side(edge, context))}
+    ${linesOf(node).map(furtherLine)}
+    ${visits > 1 ? html`<span class="map-visits" title=${t('map.visits', { count: visits })}>×${number(visits)}</span>` : ''}
     ${
       outs.length
         ? html`<span class="hidden"
@@ -118,7 +126,8 @@ function card(node, context, box) {
 const stateOf = (node) => node.status?.state ?? (!isDown(node) ? '' : node.own ? 'stopped' : 'gone')
 
 /** @param {Node} node */
-const title = (node) => html`<b class="map-name" title=${nameOf(node)}><bdi>${nameOf(node)}</bdi></b>`
+const title = (node) =>
+  html`<b class="map-name" title=${nameOf(node)}>${rowsOf(nameOf(node)).map((row) => html`<bdi>${row}</bdi>`)}</b>`
 
 /** @param {Node} node @param {Context} context */
 function service(node, { pick, picked }) {
@@ -152,10 +161,8 @@ function service(node, { pick, picked }) {
 }
 
 /** @param {Node} node @param {Context} context */
-function place(node, { hrefOf }) {
+function place(node, { pick, picked }) {
   const { kind, type, backlog, stored, rate } = node
-  const count = backlog?.count ?? 0
-  const cells = Math.ceil((CELLS * count) / (count + Math.max(HALF_BACKLOG, (rate ?? 0) * HALF_SECONDS)))
   const figure = backlog
     ? html`${t('map.backlog')}<b data-backlog title=${backlog.isPartial ? t('map.partial') : nothing}
           >${countOf(backlog)}</b
@@ -163,26 +170,42 @@ function place(node, { hrefOf }) {
     : stored === undefined
       ? ''
       : html`${t('map.stored')}<b>${number(stored)}</b>`
-  return html`<a class="map-face" href=${hrefOf(node)} draggable="false">
+  return html`<button
+    type="button"
+    class="map-face"
+    aria-expanded=${picked === node.id}
+    @click=${() => pick(node, 'control')}
+  >
     ${title(node)}
     <span class="map-facts"
       ><span>${type || t(`map.kind.${kind}`)}</span><span data-rate>${perSecond(rate)}</span></span
     >
-    ${
-      kind === 'exchange' || !figure
-        ? backlog && html`<span class="map-facts map-count">${figure}</span>`
-        : html`<span class="map-gauge" ${css({ '--full': `${(100 * cells) / CELLS}%` })}></span
-            ><span class="map-facts map-count">${figure}</span>`
-    }
-  </a>`
+    ${figure && html`<span class="map-facts map-count">${figure}</span>`} ${kind === 'exchange' ? '' : gauge(node)}
+  </button>`
 }
 
+/** @param {Node} node */
+function gauge({ backlog, rate }) {
+  if (!backlog?.count) return ''
+  const cells = Math.ceil(
+    (CELLS * backlog.count) / (backlog.count + Math.max(HALF_BACKLOG, (rate ?? 0) * HALF_SECONDS)),
+  )
+  return html`<span class="map-gauge" ${css({ '--full': `${(100 * cells) / CELLS}%` })}></span>`
+}
+
+/** @param {import('./types.js').Line} line */
+const furtherLine = ({ name, label, value, tone, title }) =>
+  html`<span class="map-side map-facts ${tone ?? ''}" data-line=${name} title=${title ?? nothing}
+    ><span>${label}</span><b>${value}</b></span
+  >`
+
 /** @param {Edge} edge @param {Context} context */
-function side({ to, side }, { hrefOf }) {
+function side({ to, side, isOnRoute }, { hrefOf }) {
   const backlog = to.backlog ?? { count: to.stored ?? 0, isPartial: to.stored === undefined }
   return html`<a
     class="map-side map-facts ${backlog.count ? side : ''}"
     data-side=${side}
+    ?data-route=${isOnRoute}
     href=${hrefOf(to)}
     title=${to.name}
     draggable="false"

@@ -21,6 +21,16 @@ export const isDown = ({ own, status, clients }) => (status ? !isActive(status) 
 export const isUnread = ({ outs, rate, backlog }) =>
   !outs.length && Boolean(rate) && (backlog?.count ?? 0) >= BEHIND_MIN
 
+/** True for a queue that is named after its only reader, and that one exchange or topic fills. @param {Node} node */
+function isOfSubscriber({ kind, name, type, ins, outs }) {
+  if (kind !== 'queue' || type || ins.length !== 1 || outs.length !== 1 || ins[0].side) return false
+  const [{ from }, { to }] = [ins[0], outs[0]]
+  const words = (/** @type {string} */ text) => `.${text.toLowerCase().replace(/[\s_:/-]/g, '.')}.`
+  const isBound = from.kind === 'exchange' || from.kind === 'topic'
+  const isOnlyWay = !from.outs.some((edge) => edge.to === to)
+  return isBound && isOnlyWay && to.kind === 'service' && words(name).includes(words(to.name))
+}
+
 /** @param {Edge[]} edges */
 const rateOf = (edges) => (edges.some(({ rate }) => rate !== null) ? sum(edges.map(({ rate }) => rate ?? 0)) : null)
 
@@ -32,7 +42,7 @@ export class Graph {
   /** Finds or adds it. @param {Pick<Node, 'kind' | 'name'>} named */
   node({ kind, name }) {
     const id = `${kind}:${name}`
-    const node = this.nodes.get(id) ?? { id, kind, name, ins: [], outs: [], folded: [], rate: null }
+    const node = this.nodes.get(id) ?? { id, kind, name, ins: [], outs: [], folded: [], losses: [], rate: null }
     this.nodes.set(id, node)
     return node
   }
@@ -91,6 +101,21 @@ export class Graph {
     if (!node.status) edge?.totals.set(part, total)
   }
 
+  /** Notes messages that were lost at a node. @param {Node} node @param {import('./types.js').Loss} loss */
+  lose(node, loss) {
+    const known = node.losses.find(({ reason }) => reason === loss.reason)
+    if (known) Object.assign(known, { count: known.count + loss.count, isPartial: known.isPartial || loss.isPartial })
+    else if (loss.count) node.losses.push({ ...loss })
+  }
+
+  /** Marks the edges by which the followed message has come to a node. @param {Node | undefined} node @param {(Node | undefined)[]} before */
+  visit(node, before, times = 1) {
+    if (!node) return
+    node.visits = (node.visits ?? 0) + times
+    for (const edge of node.ins) edge.isOnRoute ||= before.includes(edge.from)
+    for (const one of before) if (one) one.visits ??= 0
+  }
+
   /** Works out the rates, and who is behind. @param {import('../../queues/traffic-rates.js').Rates} rates @param {number} at ms */
   measure(rates, at) {
     const [nodes, edges] = [[...this.nodes.values()], [...this.edges.values()]]
@@ -98,7 +123,10 @@ export class Graph {
     for (const { id, totals = [] } of [...nodes, ...edges])
       for (const [part, total] of totals) counts.set(`${part} ${id}`, total)
     for (const { id, backlog } of edges) if (backlog && !backlog.isPartial) counts.set(id, -backlog.count)
+    for (const { id, losses } of nodes) for (const { reason, count } of losses) counts.set(`${reason} ${id}`, count)
     rates.take(at, counts)
+    for (const { id, losses } of nodes)
+      for (const loss of losses) loss.isRising = Boolean(rates.of([`${loss.reason} ${id}`]))
     for (const one of [...nodes, ...edges])
       if (one.totals?.size) one.rate = rates.of([...one.totals.keys()].map((part) => `${part} ${one.id}`))
     for (const node of nodes) {
@@ -124,7 +152,10 @@ export class Graph {
     }
   }
 
-  /** Moves each retry or dead-letter place onto the cards that fill it, unless somebody else uses it. */
+  /**
+   * Moves each retry or dead-letter place onto the cards that fill it, unless somebody else uses it. A subscriber's own
+   * queue moves onto its card.
+   */
   fold() {
     for (const node of this.nodes.values()) {
       const { ins, outs, kind, folded } = node
@@ -132,9 +163,32 @@ export class Graph {
       if (!isSide || !outs.every(({ side, to }) => side || ins.some(({ from }) => from === to))) continue
       node.isShared = ins.length > 1
       for (const edge of ins) edge.from.folded.push(edge)
-      for (const edge of [...ins, ...outs]) this.cut(edge)
-      this.nodes.delete(node.id)
+      this.#absorb(node, ins[0].from)
     }
+    for (const queue of this.nodes.values()) {
+      if (!isOfSubscriber(queue)) continue
+      const [[bound], [read]] = [queue.ins, queue.outs]
+      const edge = this.edge(bound.from, read.to)
+      Object.assign(edge, {
+        ...read,
+        id: edge.id,
+        from: bound.from,
+        keys: bound.keys,
+        isOnRoute: bound.isOnRoute,
+        queue,
+      })
+      read.to.folded.unshift({ ...bound, from: read.to, side: 'queue' })
+      read.to.folded.push(...queue.folded)
+      this.#absorb(queue, read.to)
+    }
+  }
+
+  /** Removes a node whose figures another card shows. @param {Node} node @param {Node} card */
+  #absorb(node, card) {
+    for (const loss of node.losses) card.losses.push(loss)
+    card.endsRoute ||= node.endsRoute
+    for (const edge of [...node.ins, ...node.outs]) this.cut(edge)
+    this.nodes.delete(node.id)
   }
 
   /**
@@ -146,7 +200,9 @@ export class Graph {
     /** @type {(node: Node) => boolean} */
     const matches = ({ name, folded }) => name.toLowerCase().includes(wanted) || folded.some(({ to }) => matches(to))
     /** @param {Edge} edge */
-    const weight = ({ id, from, to, isBehind, backlog, rate }) =>
+    const weight = ({ id, from, to, isBehind, isOnRoute, backlog, rate }) =>
+      (isOnRoute ? 64 : 0) +
+      (from.losses.length || to.losses.length ? 32 : 0) +
       (isBehind ? 16 : backlog?.isPartial ? 8 : 0) +
       (from.own || to.own ? 4 : 0) +
       (rate ? 2 : 0) +
@@ -165,7 +221,8 @@ export class Graph {
       edges.push(edge)
     }
     const loose = [...this.nodes.values()].filter((node) => !node.ins.length && !node.outs.length && matches(node))
-    const isBusy = (/** @type {Node} */ { backlog, rate }) => Number(Boolean(backlog?.count || rate))
+    const isBusy = (/** @type {Node} */ { backlog, rate, losses }) =>
+      Number(Boolean(backlog?.count || rate || losses.length))
     const spare = loose.sort((a, b) => isBusy(b) - isBusy(a)).slice(0, SPARE_MAX)
     /** @type {(a: { id: string }, b: { id: string }) => number} */
     const byId = (a, b) => (a.id < b.id ? -1 : 1)

@@ -1,21 +1,26 @@
 // Kafka's part of the map, from what the brokers report anyway.
 import { app, clusterTime } from '../../app.js'
-import { groupOf } from '../../services/model.js'
+import { groupOf, isActive } from '../../services/model.js'
 import { endOf, lagIn, lagOf } from '../../state/lag.js'
+import { pastGroupsOf } from '../../state/memberships.js'
 import { readersOf } from '../topics/facts.js'
 import { producers } from '../traffic/producers.js'
 import { sum } from './graph.js'
+import { Markers, latestIn } from './kafka-tails.js'
 
 /** @typedef {import('./graph.js').Graph} Graph @typedef {import('./types.js').Node} Node */
 
 /** Unrelated clients share these ids, so a producer with one says nothing about a group. */
 const DEFAULT_ID = /^(|kafkajs|rdkafka|sarama|kgo|tabmq|page|(aiokafka|kafka-python)-[\d.]+)$/
+/** Of the forms in which the user types a message. */
+const FORM_ID = 'page'
 /** The brokers remember every producer, so the playground drops one that has been quiet for so long, in ms. */
 const QUIET_MS = 10_000
 
 export class KafkaSurvey {
   /** When each producer has last written. @type {Map<string, { records: number, at: number, wasOwn?: boolean }>} */ #sends =
     new Map()
+  #markers = new Markers()
   vhost = ''
   /** @type {string[]} */ vhosts = []
   /** When the figures were taken, in ms. */ at = clusterTime()
@@ -39,8 +44,18 @@ export class KafkaSurvey {
   /** @param {Node} node */
   hrefOf = ({ name }) => `#/play/${encodeURIComponent(name)}`
 
-  /** @param {Graph} graph */
-  addTo(graph) {
+  /** @type {import('./follow.js').Messages['send']} */
+  async send({ name }, key, text) {
+    const sent = await (await import('../play/messages.js')).send(name, key, text, true)
+    return sent ? { topic: name, partition: sent.partition, offset: sent.offset } : undefined
+  }
+
+  /** @type {import('./follow.js').Messages['latest']} */
+  latest = ({ name }, signal) => latestIn(name, signal)
+
+  /** @param {Graph} graph @param {import('../picture/route.js').Shown} route of the followed message */
+  addTo(graph, route) {
+    this.#markers.turn()
     const { sources, model } = app.store
     const own = [...graph.nodes.values()].filter((node) => node.own?.inputs.length)
     const service = (/** @type {string} */ name) => graph.node({ kind: 'service', name })
@@ -51,6 +66,17 @@ export class KafkaSurvey {
     for (const [group, { members }] of model.groups)
       for (const { clientId } of members) joined.set(clientId, (joined.get(clientId) ?? group) === group ? group : '')
     this.silence = null
+    /** Those of now, or else those that it has left. @param {string} clientId */
+    const groupsOf = (clientId) => {
+      const group = joined.get(clientId)
+      return group ? [group] : pastGroupsOf(clientId)
+    }
+    /** The card of a client that is known to belong to a service or a group. @param {string} clientId */
+    const cardOf = (clientId) => {
+      const owner = graph.ownerOf(clientId)
+      const groups = owner || DEFAULT_ID.test(clientId) ? [] : groupsOf(clientId)
+      return owner ?? (groups.length === 1 ? graph.nodes.get(`service:${groups[0]}`) : undefined)
+    }
 
     for (const name of app.store.userTopics()) {
       const [topic, partitions] = [graph.node({ kind: 'topic', name }), sources.partitions(name)]
@@ -73,33 +99,55 @@ export class KafkaSurvey {
       })
     }
 
-    for (const node of own) for (const edge of node.ins) if (node.own) this.#addLag(edge, groupOf(node.own))
+    for (const node of own) {
+      for (const edge of node.ins) if (node.own) this.#addLag(graph, edge, groupOf(node.own))
+      const isRange = node.own && 'assignor' in node.own.options && node.own.options.assignor === 'range'
+      if (node.own) node.idle = idleOf(node, groupOf(node.own), node.status?.instances.filter(isActive).length, isRange)
+    }
     for (const [group, { members }] of model.groups) {
       const others = members.filter(({ clientId }) => !graph.ownerOf(clientId))
       if (!others.length && (app.isPlayground || own.some((node) => node.own && groupOf(node.own) === group))) continue
       const node = Object.assign(service(group), { clients: others.length })
       for (const name of read.get(group) ?? [])
-        this.#addLag(graph.edge(graph.node({ kind: 'topic', name }), node), group)
+        this.#addLag(graph, graph.edge(graph.node({ kind: 'topic', name }), node), group)
+      if (!node.own) node.idle = idleOf(node, group, others.length)
     }
 
     const before = this.#sends
     this.#sends = new Map()
     for (const { clientId, topic, broker, records } of producers()) {
-      const [place, group] = [graph.nodes.get(`topic:${topic}`), !DEFAULT_ID.test(clientId) && joined.get(clientId)]
-      const known = graph.ownerOf(clientId) ?? (group ? service(group) : undefined)
+      if (clientId === FORM_ID) continue
+      const [place, known] = [graph.nodes.get(`topic:${topic}`), cardOf(clientId)]
       const key = `${broker} ${topic} ${clientId}`
       const last = before.get(key) ?? { records, at: -Infinity }
       // The last records of a removed service are reported after it has gone.
       const wasOwn = last.wasOwn || Boolean(known?.own)
       const at = last.records === records || known || wasOwn ? last.at : this.at
       this.#sends.set(key, { records, at, wasOwn })
-      if (place && (known || !app.isPlayground || this.at - at < QUIET_MS))
-        graph.wrote(known ?? service(clientId), place, `${broker} ${clientId}`, records)
+      if (!place || !(known || !app.isPlayground || this.at - at < QUIET_MS)) continue
+      const sender = known ?? service(clientId)
+      if (!known) sender.isAmbiguous = groupsOf(clientId).length > (DEFAULT_ID.test(clientId) ? 0 : 1)
+      graph.wrote(sender, place, `${broker} ${clientId}`, records)
+    }
+
+    for (const { topic, clients, groups = [], attempts = 1 } of route.records ?? []) {
+      const place = graph.nodes.get(`topic:${topic}`)
+      const sent = clients.find(({ group }) => group === null)
+      const sender = sent && (cardOf(sent.name) ?? graph.nodes.get(`service:${sent.name}`))
+      graph.visit(place, [sender])
+      // Its retries are known only from a dead letter.
+      graph.visit(sender, [], attempts - 1)
+      const readers = clients.flatMap(({ name, group }) => (group === null ? [] : (graph.ownerOf(name) ?? [])))
+      for (const group of groups) {
+        const card = graph.nodes.get(`service:${group}`)
+        if (card && !readers.includes(card)) readers.push(card)
+      }
+      for (const reader of readers) graph.visit(reader, [place])
     }
   }
 
-  /** @param {import('./types.js').Edge} edge @param {string} group */
-  #addLag(edge, group) {
+  /** @param {Graph} graph @param {import('./types.js').Edge} edge @param {string} group */
+  #addLag(graph, edge, group) {
     const { places, silence } = lagOf(group)
     const known = places.filter(({ topic, lag }) => topic === edge.from.name && lag !== null)
     const { total, uncounted } = lagIn(group, edge.from.name)
@@ -107,9 +155,20 @@ export class KafkaSurvey {
     const options = edge.to.own?.options
     // Of its own services, the page knows where they begin without a commit.
     if (uncounted && options && 'commit' in options && options.fromBeginning && options.commit !== 'none') {
-      const partitions = app.store.sources.partitions(edge.from.name)
-      const rest = partitions.filter((_, index) => !known.some(({ partition }) => partition === index))
+      const rest = app.store.sources
+        .partitions(edge.from.name)
+        .filter((_, index) => !known.some(({ partition }) => partition === index))
       edge.backlog = { count: (total ?? 0) + sum(rest.map(storedIn)), isPartial: false }
+    }
+    const partitions = app.store.sources.partitions(edge.from.name)
+    for (const { partition, committed, end, lag } of known) {
+      if (committed === null || !lag || !partitions[partition]) continue
+      const from = Math.max(committed, startOf(partitions[partition]))
+      const deleted = Math.min(lag, from - committed)
+      const markers = this.#markers.count(edge.from.name, { partition, from, to: end }, this.at)
+      edge.backlog.count -= Math.min(lag, deleted + markers)
+      // One deleted offset may be the marker that a finished reader has left.
+      if (deleted > 1) graph.lose(edge.to, { reason: 'deleted', count: deleted, isPartial: false })
     }
     if (!edge.to.status)
       for (const { partition, end, lag } of known) edge.totals.set(String(partition), end - (lag ?? 0))
@@ -118,5 +177,17 @@ export class KafkaSurvey {
 }
 
 /** @param {import('../../state/sources.js').Known} partition */
-const storedIn = (partition) =>
-  Math.max(0, endOf(partition) - Math.max(0, ...Object.values(partition.progress).map(({ logStart }) => logStart)))
+const startOf = ({ progress }) => Math.max(0, ...Object.values(progress).map(({ logStart }) => logStart))
+
+/** @param {import('../../state/sources.js').Known} partition */
+const storedIn = (partition) => Math.max(0, endOf(partition) - startOf(partition))
+
+/**
+ * The members of a group for which no partition is left.
+ * @param {Node} node @param {string} group @param {boolean} [isRange] that assignor gives each topic to the same first members
+ */
+function idleOf({ ins }, group, members = 0, isRange = false) {
+  const counts = ins.map(({ from }) => app.store.sources.partitions(from.name).length)
+  const room = isRange ? Math.max(...counts) : sum(counts)
+  return room && app.store.model.groups.get(group)?.kind !== 'share' ? Math.max(0, members - room) : 0
+}

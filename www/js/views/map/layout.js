@@ -1,5 +1,6 @@
 // Where the cards and lines are. Lengths are in em, so the font size scales the map.
 import { Graph, layout } from '@dagrejs/dagre'
+import { sum } from './graph.js'
 
 /**
  * @typedef {import('./types.js').Node} Node
@@ -10,16 +11,43 @@ import { Graph, layout } from '@dagrejs/dagre'
 
 /** The range of the font size, in rem. A map that is still too wide scrolls. */
 const [SCALE_MIN, SCALE_MAX] = [0.87, 1.2]
+/** Beside the viewer, the map rather shrinks than turns. */
+const SCALE_BESIDE = 0.7
 /** A higher map, in rem, gets smaller type. */
 const HEIGHT = 24
 const TIP = 0.5
 
-/** @param {Node} node */
-function sizeOf({ kind, name, folded }) {
-  const [width, height] = kind === 'service' ? [9.6, 4.4] : kind === 'exchange' ? [8.8, 5] : [9.6, 6.4]
+/** A name wraps beyond the first width, in em. A part without a separator may have the second. */
+const [WRAP_WIDTH, NAME_WIDTH] = [12, 17]
+const NAME_ROWS = 3
+
+/** Of bold text in a wide font. @param {string} text */
+const widthOf = (text) =>
+  sum(
+    [...text].map((char) =>
+      char > '\u2e7f' || /[mwMW]/.test(char) ? 1.05 : /[A-Z]/.test(char) ? 0.8 : /[ijlt.]/.test(char) ? 0.45 : 0.69,
+    ),
+  )
+
+/** The rows of a name, which wraps after dots and the like. @param {string} name */
+export function rowsOf(name) {
+  const rows = ['']
+  for (const part of name.split(/(?<=[._:/ -])/)) {
+    const row = rows[rows.length - 1]
+    if (row && rows.length < NAME_ROWS && widthOf(row + part) > WRAP_WIDTH) rows.push(part)
+    else rows[rows.length - 1] += part
+  }
+  return rows
+}
+
+/** @param {Node} node @param {number} lines below its face */
+function sizeOf({ kind, name }, lines) {
+  const [width, height] = kind === 'service' ? [9.6, 4.4] : kind === 'exchange' ? [8.8, 5] : [9.6, 5.8]
+  const rows = rowsOf(name)
+  const nameWidth = Math.min(NAME_WIDTH, Math.max(...rows.map(widthOf)))
   return {
-    width: Math.min(12.6, Math.max(folded.length ? 11 : width, name.length * 0.66 + 2.6)),
-    height: height + folded.length * 1.9,
+    width: Math.max(lines ? 11 : width, nameWidth + (kind === 'exchange' ? 2.8 : 2.1)),
+    height: height + (rows.length - 1) * 1.3 + lines * 1.9,
   }
 }
 
@@ -28,21 +56,29 @@ export class Layouts {
   #shape = ''
   /** @type {Layout[]} */ #known = []
 
-  /** From left to right, or else downwards. @param {Node[]} nodes @param {Edge[]} edges @param {number} room the width, in rem */
-  fit(nodes, edges, room) {
-    const shape = JSON.stringify([nodes.map(sizeOf), edges.map(({ id, keys }) => [id, keys])])
-    if (shape !== this.#shape) [this.#shape, this.#known] = [shape, [layOut(nodes, edges, false)]]
+  /**
+   * From left to right, or else downwards.
+   * @param {Node[]} nodes @param {Edge[]} edges @param {number} room the width, in rem
+   * @param {{ linesOf?: (node: Node) => unknown[], isBesideViewer?: boolean }} [options] linesOf: a card's further lines
+   */
+  fit(nodes, edges, room, { linesOf = () => [], isBesideViewer = false } = {}) {
+    const sizes = new Map(nodes.map((node) => [node, sizeOf(node, node.folded.length + linesOf(node).length)]))
+    const shape = JSON.stringify([[...sizes.values()], edges.map(({ id, keys }) => [id, keys])])
+    if (shape !== this.#shape) [this.#shape, this.#known] = [shape, [layOut(sizes, edges, false)]]
     let [best] = this.#known
+    if (isBesideViewer && best.width * SCALE_BESIDE <= room && room < best.width * SCALE_MIN)
+      return { ...best, scale: room / best.width }
     if (best.width * SCALE_MIN > room) {
-      const down = (this.#known[1] ??= layOut(nodes, edges, true))
+      const down = (this.#known[1] ??= layOut(sizes, edges, true))
       if (down.width < best.width) best = down
     }
     return { ...best, scale: Math.max(SCALE_MIN, Math.min(SCALE_MAX, room / best.width, HEIGHT / best.height)) }
   }
 }
 
-/** @param {Node[]} nodes @param {Edge[]} edges @param {boolean} isDown @returns {Layout} */
-function layOut(nodes, edges, isDown) {
+/** @param {Map<Node, { width: number, height: number }>} sizes @param {Edge[]} edges @param {boolean} isDown @returns {Layout} */
+function layOut(sizes, edges, isDown) {
+  const nodes = [...sizes.keys()]
   if (!nodes.length) return { isDown, width: 1, height: 1, boxes: new Map(), lines: new Map() }
   const graph = new Graph()
   // Lines that fan out need room to bend.
@@ -58,7 +94,7 @@ function layOut(nodes, edges, isDown) {
   })
   // Dagre breaks a cycle where its search first returns, so the search begins at the sources.
   for (const node of nodes.toSorted((a, b) => Math.sign(a.ins.length) - Math.sign(b.ins.length)))
-    graph.setNode(node.id, sizeOf(node))
+    graph.setNode(node.id, { ...sizes.get(node) })
   for (const { from, to, keys } of edges) {
     const width = Math.min(9, keys.join(', ').length * 0.55 + 1)
     graph.setEdge(from.id, to.id, keys.length ? { width, height: 1.5, labelpos: 'c' } : {})

@@ -10,17 +10,20 @@ import { attempt, toast } from '../../kit/toasts.js'
 import { View } from '../../kit/view.js'
 import { Rates } from '../../queues/traffic-rates.js'
 import { servicesOf } from '../services/index.js'
-import { playAddress } from '../../shell/broker.js'
+import { pathOf, playAddress } from '../../shell/broker.js'
 import { lastKnown } from '../last-known.js'
+import { route } from '../picture/route.js'
 import '../runs/runs.js'
 import { playBar } from './bar.js'
 import { addService, canConnect, clear, connect, connector, controls } from './build.js'
 import { cards, drawing } from './cards.js'
 import { drag } from './drag.js'
+import { placeControls } from './follow.js'
 import { Graph } from './graph.js'
 import { KafkaSurvey } from './kafka.js'
 import { Layouts } from './layout.js'
-import { finding, nameOf } from './words.js'
+import { mermaidOf } from './mermaid.js'
+import { finding, linesOf, nameOf } from './words.js'
 
 await addTexts('map')
 useStyles('./map.css', import.meta.url)
@@ -30,15 +33,21 @@ useStyles('./map.css', import.meta.url)
 /** With more nodes, there is a filter. */
 const FEW_NODES = 12
 
+/** True if the viewer opens beside the map. */
+const hasPanel = () => matchMedia('(min-width: 1001px)').matches
+/** @param {import('../picture/route.js').Shown} shown */
+const isRoute = ({ records, trace }) => Boolean(records ?? trace)
+
 class SystemMap extends View {
   static slices = ['page']
   static properties = Object.fromEntries(
-    ['param', 'filter', 'picked', 'room', 'hint'].map((name) => [name, { state: true }]),
+    ['param', 'filter', 'picked', 'room', 'hint', 'route'].map((name) => [name, { state: true }]),
   )
   /** @type {KafkaSurvey | import('./queues.js').QueueSurvey | undefined} */ #survey
   /** @type {import('../../services/types.js').Services | undefined} */ #services
   /** The virtual host whose services were asked for. @type {string | null} */ #followed = null
   #endFollowing = () => {}
+  #isMoving = false
   #graph = new Graph()
   #rates = new Rates({ startsAtZero: false, spanMinMs: 900 })
   #layouts = new Layouts()
@@ -52,6 +61,7 @@ class SystemMap extends View {
     /** @type {{ id: string, tool: 'control' | 'connect' } | null} */ this.picked = null
     /** The width, in rem. */ this.room = 80
     /** What to try with a preset. @type {(() => string) | null} */ this.hint = null
+    /** Of the followed message. @type {import('../picture/route.js').Shown} */ this.route = {}
     this.addEventListener('keydown', ({ key }) => key === 'Escape' && this.#close())
     this.addEventListener('preset', (event) => {
       const { detail } = /** @type {CustomEvent<import('../presets/menu.js').Chosen>} */ (event)
@@ -64,8 +74,37 @@ class SystemMap extends View {
     return this.#survey?.vhost ?? ''
   }
 
+  /** For Share; '' without a system. */
+  get mermaid() {
+    return this.#graph.edges.size ? mermaidOf(this.#graph) : ''
+  }
+
+  /** For the header's switch: runs the system on another broker. False if there is none to take along. @param {import('../../shell/broker.js').Broker} to */
+  takeTo(to) {
+    const services = this.#services
+    if (!app.isPlayground || to === this.broker || !services?.list().length || services.isElsewhere) return false
+    if (!this.#isMoving) this.#move(services, to)
+    return true
+  }
+
+  /** @param {import('../../services/types.js').Services} services @param {import('../../shell/broker.js').Broker} to */
+  async #move(services, to) {
+    const { hash } = location
+    const isWatched = () => this.isConnected && location.hash === hash
+    this.#isMoving = true
+    app.store.pause(false)
+    await attempt(t('runs.starting'), async (signal) =>
+      (await import('../runs/launch.js')).runOn(services, to, signal, isWatched),
+    )
+    this.#isMoving = false
+    // If the system has stayed, the switch still leads to the other broker.
+    if (isWatched()) navigate(`#/${pathOf('map', to)}`)
+  }
+
   connectedCallback() {
     super.connectedCallback()
+    // On a small screen the viewer covers the map, so the route stays until the next press.
+    this.own(route.onChange(() => (this.route = isRoute(route.shown) || hasPanel() ? route.shown : this.route)))
     const measure = () => (this.room = (this.clientWidth - 2) / parseFloat(getComputedStyle(this).fontSize))
     const sizes = new ResizeObserver(() => requestAnimationFrame(() => this.isConnected && measure()))
     sizes.observe(this)
@@ -74,6 +113,7 @@ class SystemMap extends View {
       sizes.disconnect()
       this.#endFollowing()
       this.#followed = this.picked = null
+      this.route = {}
     })
     // Kafka's map loads nothing of the queues.
     if (this.broker === 'kafka') this.#survey ??= new KafkaSurvey(this)
@@ -95,7 +135,7 @@ class SystemMap extends View {
     if (survey.vhost !== this.#followed) this.#follow(survey.vhost).catch((error) => toast(explain(error), 'bad'))
     const graph = (this.#graph = new Graph())
     if (this.#services) graph.addServices(this.#services)
-    survey.addTo(graph)
+    survey.addTo(graph, this.route)
     graph.measure(this.#rates, survey.at)
     graph.fold()
     if (this.picked && !graph.nodes.has(this.picked.id)) this.#close()
@@ -145,15 +185,8 @@ class SystemMap extends View {
   /** @param {string[]} vhosts */
   #tools(vhosts) {
     const [{ filter }, services] = [this, this.#services]
-    return html`<button
-        type="button"
-        class="small"
-        data-do="add-service"
-        ?disabled=${!this.#services}
-        @click=${this.#add}
-      >
-        + ${t('map.service')}
-      </button>
+    const isEmpty = app.isPlayground && !filter && !this.#graph.edges.size
+    return html`${isEmpty ? '' : this.#addButton('small')}
       <span class="map-tools">
         ${services?.list().length ? html`<button type="button" class="small quiet" data-do="clear" @click=${() => clear(services)}>${t('map.clear')}</button>` : ''}
         ${
@@ -181,11 +214,27 @@ class SystemMap extends View {
       </span>`
   }
 
+  /** @param {string} look */
+  #addButton(look) {
+    return html`<button
+      type="button"
+      class=${look}
+      data-do="add-service"
+      ?disabled=${!this.#services}
+      @click=${this.#add}
+    >
+      + ${t('nav.service')}
+    </button>`
+  }
+
   /** @param {Pick<KafkaSurvey, 'hrefOf' | 'silence'>} survey */
   #canvas({ hrefOf, silence }) {
     const graph = this.#graph
     const { nodes, edges, spare, isCut } = graph.select(this.filter, this.#lines)
-    const layout = this.#layouts.fit(nodes, edges, this.room)
+    const layout = this.#layouts.fit(nodes, edges, this.room, {
+      linesOf,
+      isBesideViewer: isRoute(this.route) && hasPanel(),
+    })
     this.#lines = layout.lines
     const context = { hrefOf, pick: this.#pick, picked: this.picked?.id ?? '', canBuild: Boolean(this.#services) }
     const shown = [...nodes, ...spare]
@@ -228,17 +277,23 @@ class SystemMap extends View {
     if (this.filter || !this.#services) return ''
     return html`<div class="empty">
       <p>${t(app.isPlayground ? 'map.empty' : 'map.emptyApp')}</p>
-      ${app.isPlayground ? html`<button type="button" class="primary" @click=${this.#add}>${t('map.first')}</button>` : ''}
+      ${app.isPlayground ? this.#addButton('primary') : ''}
     </div>`
   }
 
   /** The controls of the picked card. @param {Node[]} shown */
   #dock(shown) {
     const node = this.#graph.nodes.get(this.picked?.id ?? '')
-    if (!node || !this.#services) return ''
+    const [services, survey] = [this.#services, this.#survey]
+    if (!node || !services || !survey) return ''
+    const tools = () => {
+      if (this.picked?.tool === 'connect') return connector(node, shown, (to) => this.#connect(node.id, to))
+      if (node.kind !== 'service') return placeControls(survey, node, this.broker === 'kafka')
+      return node.own ? controls(services, node, node.own) : ''
+    }
     return html`<div class="map-dock" role="group" aria-label=${nameOf(node)}>
       <b class="map-name"><bdi>${nameOf(node)}</bdi></b>
-      ${node.own && this.picked?.tool === 'control' ? controls(this.#services, node, node.own) : connector(node, shown, (to) => this.#connect(node.id, to))}
+      ${tools()}
       <button type="button" class="quiet" aria-label=${t('dialog.close')} @click=${this.#close}>×</button>
     </div>`
   }
@@ -270,7 +325,7 @@ class SystemMap extends View {
     if (this.picked?.id === id && this.picked.tool === tool) return this.#close()
     this.picked = { id, tool }
     await this.updateComplete
-    this.#focus('.map-dock :is(select, [aria-disabled=false])')
+    this.#focus('.map-dock :is(select, input, [aria-disabled=false])')
   }
 
   #close() {
@@ -289,6 +344,7 @@ class SystemMap extends View {
 
   /** @param {PointerEvent} press */
   #pressed(press) {
+    this.route = route.shown
     if (!(/** @type {Element} */ (press.target).closest('.map-card, .map-dock'))) this.picked = null
     /** @param {string[]} ids */
     const canDrop = (...ids) => {

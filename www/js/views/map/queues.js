@@ -11,6 +11,7 @@ import { shortenName } from '../../queues/traffic-watch.js'
 import { isGenerated } from '../picture/queues/names.js'
 import { serverNotice, withoutValue } from '../queues/common.js'
 import { addBinding } from '../queues/dialogs.js'
+import { Drops, LOSSES, exchangesOf, latestAt, sendTo } from './queue-messages.js'
 
 /**
  * @typedef {import('./graph.js').Graph} Graph
@@ -25,6 +26,7 @@ const isPrivate = ({ name, subscription }) => Boolean(subscription) || isGenerat
 export class QueueSurvey {
   #isJms
   #hasBegun = false
+  #drops = new Drops()
 
   /** @param {import('../../kit/view.js').View & { broker: string, param: string }} view */
   constructor(view) {
@@ -53,6 +55,11 @@ export class QueueSurvey {
   /** @param {Node} node */
   hrefOf = ({ name }) => (this.#isJms ? path`#/activemq?show=${name}` : path`#/rabbitmq/${this.vhost}?show=${name}`)
 
+  /** @type {import('./follow.js').Messages['send']} */
+  send = (place, key, text) => sendTo(this.vhost, this.#isJms, place, key, text)
+  /** @type {import('./follow.js').Messages['latest']} */
+  latest = (place) => latestAt(this.vhost, this.#isJms, place)
+
   /** Asks for a binding's key. @param {string} source @param {import('../queues/dialogs.js').Target} to */
   async bind(source, to) {
     if (this.poll.value) await addBinding(this.vhost, this.poll.value.scene, [to], { source, to })
@@ -65,6 +72,7 @@ export class QueueSurvey {
     if (!this.#isJms && !asked && !this.#hasBegun) await begin('rabbitmq', true).finally(() => (this.#hasBegun = true))
     const counts = await askCounts()
     counts.clients.forEach(shortenName)
+    await this.#drops.update(counts.began_at)
     if (this.#isJms) {
       /** @type {Scene} */ const scene = await server.api('GET', 'tabmq/jms/scene?messages=0')
       return { counts, scene, vhost: VHOST, vhosts: [] }
@@ -77,8 +85,8 @@ export class QueueSurvey {
     return { counts, scene, vhost, vhosts }
   }
 
-  /** @param {Graph} graph */
-  addTo(graph) {
+  /** @param {Graph} graph @param {import('../picture/route.js').Shown} route of the followed message */
+  addTo(graph, route) {
     if (!this.poll.value) return
     const { scene, counts, vhost } = this.poll.value
     const kind = this.#isJms ? 'topic' : 'exchange'
@@ -87,8 +95,13 @@ export class QueueSurvey {
     const counted = new Map(counts.queues.filter((one) => one.vhost === vhost).map((one) => [one.name, one]))
     const clients = counts.clients.filter((one) => one.protocol && one.vhost === vhost && one.jms === this.#isJms)
 
+    /** The card of each connection, and of each private queue's reader. @type {Map<number | string, Node>} */
+    const cards = new Map()
+    const cardOfQueue = (/** @type {string} */ name) => graph.nodes.get(`queue:${name}`) ?? cards.get(name)
+
     /** The edges by which a service reads a queue. @param {Node} node @param {Scene['queues'][number]} queue */
     const reads = (node, queue) => {
+      if (isPrivate(queue)) cards.set(queue.name, node)
       const edges = isPrivate(queue)
         ? scene.bindings
             .filter(({ destination }) => destination === queue.name)
@@ -133,6 +146,7 @@ export class QueueSurvey {
       // An app's service that has gone down stays on the map. One that the user has removed does not.
       if ((closedAt && (owner || app.isPlayground)) || (!flows.length && !names.size)) continue
       const node = owner ?? graph.node({ kind: 'service', name: client.named || !closedAt ? client.name : '' })
+      cards.set(id, node)
       node.clients = (node.clients ?? 0) + (closedAt ? 0 : 1)
       for (const { exchange: via, name, counts } of flows) {
         const place = via ? exchange(this.#isJms ? name : via) : graph.nodes.get(`queue:${name}`)
@@ -151,7 +165,45 @@ export class QueueSurvey {
       exchange(name).type = this.#isJms ? '' : type
       if (alternate) graph.edge(exchange(name), exchange(alternate)).side = 'dead'
     }
+
+    for (const { id, flows, vhost: own, jms, protocol } of counts.clients)
+      for (const { exchange: via, name, counts } of own === vhost && (jms === this.#isJms || !protocol) ? flows : []) {
+        // The default exchange has no card.
+        const node = via ? graph.nodes.get(`${kind}:${this.#isJms ? name : via}`) : cards.get(id)
+        if (node) graph.lose(node, { reason: 'unroutable', count: counts.unroutable, isPartial: false })
+      }
+    for (const { queue, reason, count, isPartial } of this.#drops.of(vhost, queues)) {
+      const node = cardOfQueue(queue)
+      if (node) graph.lose(node, { reason, count, isPartial })
+    }
     addDeadLetters(graph, queues)
+
+    const followed = (route.trace ?? []).filter((message) => message.vhost === vhost)
+    /** @param {import('../../queues/traffic-types.js').Client | null | undefined} client */
+    const cardOf = (client) => (client ? (cards.get(client.id) ?? ownerOf(graph, client)) : undefined)
+    for (const message of followed) {
+      const { origin, steps } = message
+      // A dead letter comes from the queue in which it died, and from the service that rejected it.
+      const died = (followed.find(({ id }) => id === origin?.cause)?.steps ?? []).map((step) =>
+        step.type === 'rejected'
+          ? cardOf(step.client)
+          : step.type === 'deadLettered'
+            ? cardOfQueue(step.queue)
+            : undefined,
+      )
+      const senders = [cardOf(origin?.sender), ...died]
+      const exchanges = exchangesOf(message, this.#isJms).flatMap((name) => graph.nodes.get(`${kind}:${name}`) ?? [])
+      for (const node of exchanges) graph.visit(node, [...senders, ...exchanges])
+      for (const name of origin?.queues ?? []) graph.visit(graph.nodes.get(`queue:${name}`), [...senders, ...exchanges])
+      const last = exchanges.at(-1) ?? senders[0]
+      if (last && origin?.queue_count === 0 && !origin.delayed) last.endsRoute = true
+      for (const step of steps) {
+        const queue = graph.nodes.get(`queue:${step.queue}`)
+        if (step.type === 'delivered') graph.visit(cardOf(step.client), queue ? [queue] : exchanges)
+        const lostAt = step.type === 'dropped' && LOSSES[step.reason] && cardOfQueue(step.queue)
+        if (lostAt) lostAt.endsRoute = true
+      }
+    }
   }
 }
 
@@ -162,7 +214,7 @@ const backlogOf = ({ type, ready, unacked }) =>
 /** A key that is not UTF-8 is no string. @param {Scene['bindings'][number]} binding */
 const keyOf = ({ routing_key: key }) => (typeof key === 'string' ? key : '')
 
-/** @param {Graph} graph @param {Client} client */
+/** @param {Graph} graph @param {Pick<Client, 'name'>} client */
 const ownerOf = (graph, { name }) =>
   graph.ownerOf(name) ??
   // The name has a suffix if another tab runs the service.

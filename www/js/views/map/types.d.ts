@@ -6,7 +6,25 @@ export interface Backlog {
   isPartial: boolean
 }
 
-export type Side = 'retry' | 'dead'
+/** `queue`: a subscriber's own queue. */
+export type Side = 'retry' | 'dead' | 'queue'
+
+/** Messages that are gone for good. `map.loss.REASON` labels them on the card, and `map.say.lost.REASON` is their sentence. */
+export interface Loss extends Backlog {
+  reason: 'unroutable' | 'expired' | 'overflowed' | 'discarded' | 'deleted'
+  /** More were lost in the last seconds. */
+  isRising?: boolean
+}
+
+/** A further line on a card. */
+export interface Line {
+  /** For `data-line`. */
+  name: string
+  label: string
+  value: string
+  tone?: 'warn' | 'bad'
+  title?: string
+}
 
 export interface Node {
   /** `KIND:NAME` */
@@ -17,8 +35,13 @@ export interface Node {
   outs: Edge[]
   /** Per second: what a place gets, and what a service reads or else writes. Null if it is not known. */
   rate: number | null
-  /** The retry and dead-letter places that are drawn on its card. */
+  /** The places that are drawn on its card: for retries, for dead letters, and a subscriber's own queue. */
   folded: Edge[]
+  losses: Loss[]
+  /** How many times the followed message, or one that came of it, was here. */
+  visits?: number
+  /** Such a message was lost here. */
+  endsRoute?: boolean
   /** Of a place: the number of messages that it has got, by any parts. Without it, its incoming edges count. */
   totals?: Map<string, number>
   /** Of a queue, or of a topic's slowest reader. */
@@ -34,6 +57,10 @@ export interface Node {
   status?: Status | undefined
   /** Of another client: its open connections or its group's members, if they are known. */
   clients?: number
+  /** Of a service: its instances that get no partition. */
+  idle?: number
+  /** Of a sender: the consumers of other cards have its client id, so it may be several services. */
+  isAmbiguous?: boolean
 }
 
 export interface Edge {
@@ -46,6 +73,10 @@ export interface Edge {
   /** Binding keys or selectors. */
   keys: string[]
   side?: Side | undefined
+  /** The followed message has passed it. */
+  isOnRoute?: boolean
+  /** The subscriber's own queue through which it leads. */
+  queue?: Node
   /** The rest is for an edge from a place to its reader. */
   backlog?: Backlog
   isBehind?: boolean

@@ -17,12 +17,58 @@ export const perSecond = (rate) => (rate === null ? '' : t('charts.aSecond', { v
 export const countOf = (backlog) =>
   backlog && (backlog.count || !backlog.isPartial) ? `${backlog.isPartial ? '≥' : ''}${number(backlog.count)}` : '?'
 
+/** The further lines of a card. The layout makes room for them. @param {Node} node @returns {import('./types.js').Line[]} */
+export function linesOf({ idle, losses }) {
+  /** @type {import('./types.js').Line[]} */
+  const lines = losses.map((loss) => ({
+    name: loss.reason,
+    label: t(`map.loss.${loss.reason}`),
+    value: countOf(loss),
+    tone: 'bad',
+  }))
+  if (idle)
+    lines.push({ name: 'idle', label: t('map.idle'), value: number(idle), tone: 'warn', title: t('map.idleWhy') })
+  return lines
+}
+
+/** @param {Node} node */
+const named = (node) => html`<b><bdi>${nameOf(node)}</bdi></b>`
+
+/** Where the followed message stands; '' if none is on the map. @param {Node[]} nodes */
+function following(nodes) {
+  const end = nodes.find(({ endsRoute }) => endsRoute)
+  if (end) return html`<span class="bad">${rich('map.say.routeEnds', { place: named(end) })}</span>`
+  const isOnRoute = nodes.some(({ visits, folded }) => visits !== undefined || folded.some(({ to }) => to.visits))
+  return isOnRoute ? t('map.say.route') : ''
+}
+
+/** The largest of some losses; '' without any. @param {Node[]} nodes @param {(loss: import('./types.js').Loss, node: Node) => unknown} counts */
+function worstLoss(nodes, counts) {
+  const all = nodes.flatMap((node) => node.losses.filter((loss) => counts(loss, node)).map((loss) => ({ node, loss })))
+  const [worst] = all.sort((a, b) => b.loss.count - a.loss.count)
+  if (!worst) return ''
+  const { node, loss } = worst
+  const lost = t(loss.isPartial ? 'map.say.lostAtLeast' : 'map.say.lostCount', { count: loss.count })
+  return html`<span class="bad">${lost}</span> ${rich(`map.say.lost.${loss.reason}`, { place: named(node) })}`
+}
+
 /** '' if there is nothing to point at. @param {import('./graph.js').Graph} graph */
 export function finding(graph) {
-  const named = (/** @type {Node} */ node) => html`<b><bdi>${nameOf(node)}</bdi></b>`
   const [nodes, edges] = [[...graph.nodes.values()], [...graph.edges.values()]]
   const failed = nodes.find(({ status }) => status?.failure)
   if (failed) return html`${named(failed)}: ${failed.status?.failure}`
+  const ambiguous = nodes.find(({ isAmbiguous }) => isAmbiguous)
+  return (
+    following(nodes) ||
+    worstLoss(nodes, ({ isRising }) => isRising) ||
+    backlogFinding(nodes, edges) ||
+    worstLoss(nodes, (_, { ins, outs }) => ins.length || outs.length) ||
+    (ambiguous ? rich('map.say.sameId', { service: named(ambiguous) }) : '')
+  )
+}
+
+/** @param {Node[]} nodes @param {import('./types.js').Edge[]} edges */
+function backlogFinding(nodes, edges) {
   const [worst] = edges
     .filter(({ isBehind }) => isBehind)
     .sort((a, b) => (b.backlog?.count ?? 0) - (a.backlog?.count ?? 0))
@@ -31,5 +77,5 @@ export function finding(graph) {
   const edge = worst ?? edges.find(({ backlog, from }) => backlog?.isPartial && from.totals)
   if (!edge) return ''
   const what = !worst ? 'unknown' : isDown(edge.to) ? 'down' : edge.isCatchingUp ? 'catchesUp' : 'slow'
-  return rich(`map.say.${what}`, { service: named(edge.to), place: named(edge.from) })
+  return rich(`map.say.${what}`, { service: named(edge.to), place: named(edge.queue ?? edge.from) })
 }

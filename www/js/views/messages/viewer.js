@@ -134,7 +134,9 @@ class Viewer extends View {
         ${notes.map((note) => html`<p class="note warn" data-note="content">${note}</p>`)}
         ${actions.length ? html`<div class="row">${actions.map(button)}</div>` : ''}
       </div>
-      <div class="message-column">${history ? historySection(history) : ''}${trace ? traceSection(trace) : ''}</div>
+      <div class="message-column">
+        ${trace && trace.hops.length > 1 ? traceSection(trace) : ''}${history ? historySection(history) : ''}
+      </div>
       <div class="message-column">${parts.map((part) => this.#part(part))}${facts}</div>
       ${more}
     </div>`

@@ -2,9 +2,12 @@
 import { Notifier } from '../../notifier.js'
 
 /**
- * @typedef {{ topic: string, partition: number, offset: number, clients: { name: string, group: string | null }[] }}
- *   RecordRoute clients: those that are known to have sent or received it
- * @typedef {{ record?: RecordRoute, messages?: import('../../queues/traffic-types.js').Recorded[] }} Shown
+ * @typedef {{ topic: string, partition: number, offset: number, clients: { name: string, group: string | null }[],
+ *   groups?: string[], attempts?: number }} RecordRoute clients: those that are known to have sent or received it. groups:
+ *   those that have committed it. attempts: those of a dead letter's sender
+ * @typedef {import('../../queues/traffic-types.js').Recorded} Recorded
+ * @typedef {{ record?: RecordRoute, messages?: Recorded[], records?: RecordRoute[], trace?: Recorded[] }} Shown `records` and
+ *   `trace` also have the other messages of its trace
  */
 
 class Route extends Notifier {

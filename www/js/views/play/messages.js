@@ -3,7 +3,9 @@ import { Partitioners } from '../../../sdk/index.js'
 import { app, atRewind } from '../../app.js'
 import { labelOf } from '../../source/receipts.js'
 import { onDelivery } from '../../work/members.js'
+import { kafkaServices } from '../../work/services.js'
 import { REQUEST_TIMEOUT_MS } from '../../work/specs.js'
+import { newTraceparent, passesOn } from '../messages/new-trace.js'
 
 /**
  * @typedef {import('../../work/members.js').Entry} Member
@@ -74,9 +76,9 @@ export function cancel() {
 
 /**
  * Resolves with null if the acknowledgement names no offset, as for a batch that was sent twice.
- * @param {string} topic @param {string} key none if empty @param {string} value
+ * @param {string} topic @param {string} key none if empty @param {string} value @param {boolean} isTraced
  */
-export async function send(topic, key, value) {
+export async function send(topic, key, value, isTraced = passesOn(kafkaServices().list())) {
   /** @type {typeof last} */
   const sending = { at: performance.now(), topic, label: labelOf(value), hasFailed: false }
   last = sending
@@ -86,7 +88,8 @@ export async function send(topic, key, value) {
     producer ??= app.source
       .kafka({ clientId: 'page', requestTimeout: REQUEST_TIMEOUT_MS })
       .producer({ createPartitioner: Partitioners.RoundRobinPartitioner })
-    const [{ partition, baseOffset }] = await producer.send({ topic, messages: [{ key: key || null, value }] })
+    const headers = isTraced ? { traceparent: newTraceparent() } : undefined
+    const [{ partition, baseOffset }] = await producer.send({ topic, messages: [{ key: key || null, value, headers }] })
     if (last === sending) last = null
     const offset = Number(baseOffset)
     if (!(offset >= 0)) return null

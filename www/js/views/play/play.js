@@ -169,7 +169,7 @@ class Play extends View {
     const { topic, selection } = this
     const own = clientsOf(topic).filter(({ member }) => member)
     /** @param {string} action @param {string} text @param {() => string} group @param {string} label */
-    const adds = (action, text, group, label = text) =>
+    const adds = (action, text, group, label) =>
       html`<button
         type="button"
         class="quiet"
@@ -193,12 +193,11 @@ class Play extends View {
           ${this.#demo()}`,
       brokers: () => html`${this.#chooser.view()} ${count > PARTITIONS_MAX ? this.#pager(from, count) : ''}`,
       broker: brokerButton,
-      group: (name) =>
-        adds('add-consumer', t('play.addConsumer'), () => name, t('play.addConsumerTo', { group: name })),
+      group: (name) => adds('add-consumer', t('play.instance'), () => name, t('play.addConsumerTo', { group: name })),
       groups: () =>
         topic &&
         html`<div>
-          ${adds('add-group', t(own.length || host?.lease || hasForeignMembers() ? 'play.addGroup' : 'play.addConsumer'), () => freeGroup(topic, true))}
+          ${adds('add-group', t('nav.service'), () => freeGroup(topic, true), t('play.addGroup', { topic }))}
         </div>`,
       client: ({ id = '', name, group, isForeign }) => {
         if (isForeign && group === null) return ''
@@ -232,7 +231,7 @@ class Play extends View {
       title=${t('play.addProducerTo', { topic })}
       @click=${add}
     >
-      + ${t('play.addProducer')}
+      + ${t('nav.service')}
     </button>`
   }
 

@@ -24,13 +24,13 @@ export const addButton = (play, kind, label, run, isPossible = true) =>
     ?disabled=${!server.isUp || !isPossible}
     @click=${() => play.act(run)}
   >
-    + <span>${t('queues.add')}</span>
+    + <span>${t(kind === 'consumer' ? 'nav.service' : 'queues.add')}</span>
   </button>`
 
 /** Stands where a queue has no consumer. @param {Stage} play @param {() => unknown} run */
 export const readerButton = (play, run) =>
   html`<button type="button" class="quiet queue-reader" ?disabled=${!server.isUp} @click=${() => play.act(run)}>
-    + ${t('queues.add.consumer')}
+    + ${t('nav.service')}
   </button>`
 
 /** @param {Stage} play @param {import('./stage.js').Selection} selection @param {string} name @param {(Entry | false)[]} entries */
@@ -121,10 +121,11 @@ export function clientParts(play, outcomes) {
         type="button"
         class="small quiet queue-add-producer"
         data-do="add-producer"
+        title=${t('build.add.producer')}
         ?disabled=${!server.isUp || !play.composer.message}
         @click=${() => play.act(() => addProducer(play))}
       >
-        + ${t('build.add.producer')}
+        + ${t('nav.service')}
       </button>`,
     producer({ label, everyMs }) {
       const own = everyMs ? clients.producers(vhost).find(({ name }) => name === label) : undefined

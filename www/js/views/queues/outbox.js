@@ -2,7 +2,9 @@
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 import { during } from '../../kit/toasts.js'
+import { queueServices } from '../../queues/clients.js'
 import { server } from '../../queues/server.js'
+import { newTraceparent, passesOn } from '../messages/new-trace.js'
 
 const UNSENT_MAX = 20
 
@@ -30,7 +32,10 @@ export class Outbox {
     app.store.pause(false)
     try {
       await during(t('queues.confirming'), () =>
-        sender.send(messageOf(typed), { connected: () => stage.ready(), sending: (sent) => stage.sentence.sent(sent) }),
+        sender.send(this.#traced(messageOf(typed)), {
+          connected: () => stage.ready(),
+          sending: (sent) => stage.sentence.sent(sent),
+        }),
       )
     } catch (error) {
       const wasDown = !server.isUp
@@ -39,5 +44,14 @@ export class Outbox {
     }
     this.#unsent--
     stage.requestUpdate()
+  }
+
+  /** @param {import('../../queues/types.js').Message} message */
+  #traced(message) {
+    if (!passesOn(queueServices(this.#stage.broker, this.#stage.vhost).list())) return message
+    const traceparent = newTraceparent()
+    return 'to' in message
+      ? { ...message, properties: { traceparent, ...message.properties } }
+      : { ...message, headers: { traceparent, ...message.headers } }
   }
 }

@@ -90,20 +90,26 @@ export class RecordHistory {
       .filter(({ kind }) => kind === 'sent' || kind === 'delivered')
       .map(({ who, group }) => ({ name: String(who), group: group ?? null }))
     if (this.#sender !== null) clients.push({ name: this.#sender, group: null })
-    return isLost ? undefined : { topic: this.#topic, partition, offset, clients }
+    const sender = this.#sender === null && senderOf(this.#topic, partition, offset)
+    if (sender) clients.push({ name: sender, group: null })
+    return isLost ? undefined : { topic: this.#topic, partition, offset, clients, groups: this.#committers() }
   }
 
   /** Who has got it. Of an app's consumers, only their groups' commits are known. */
   get readers() {
     this.#catchUp()
     const got = this.#steps.filter(({ kind }) => kind === 'delivered')
-    const past = [
-      ...this.#steps.flatMap(({ kind, who }) => (kind === 'committed' ? who : [])),
-      ...this.#groups().flatMap(({ kind, group }) => (kind === 'group-before' ? [] : group)),
-    ].filter((name) => !got.some(({ group }) => group === name))
+    const past = this.#committers().filter((name) => !got.some(({ group }) => group === name))
     const list = (/** @type {unknown[]} */ all) => ({ names: clipped([...new Set(all)].join(', '), NAMES_CHARS) })
     const received = got.length && t('messages.receivedBy', list(got.map(({ who }) => who)))
     return [received, past.length && t('messages.committedBy', list(past))].filter(Boolean).join(' · ')
+  }
+
+  #committers() {
+    return [
+      ...this.#steps.flatMap(({ kind, who }) => (kind === 'committed' ? String(who) : [])),
+      ...this.#groups().flatMap(({ kind, group }) => (kind === 'group-before' ? [] : group)),
+    ]
   }
 
   #catchUp() {

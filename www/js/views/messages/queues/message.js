@@ -107,7 +107,15 @@ class QueueMessage extends View {
       ${place?.wasDelivered ? t('messages.now.deliveredBefore') : ''} ${lastKnown(silence)}`,
       history: historyOfAll(related, content, this.ref),
       trace: content && this.#traceOf(content, related),
-      route: { messages: related },
+      route: {
+        messages: related,
+        trace: [
+          ...new Map([
+            ...(this.#trace?.found ?? []),
+            ...related.map((one) => /** @type {const} */ ([one.id, one])),
+          ]).values(),
+        ],
+      },
       ...(content
         ? this.#partsOf(content, place)
         : {
