@@ -1,9 +1,11 @@
 // A Kafka record in the viewer: its history, "Edit and resend", and a saved file that is loaded again.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openChromium, startSite } from '../../support/browser.mjs'
+import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
-import { saved, search, submit, toasts, visit } from './message-tools.mjs'
+import { withOneBroker } from '../one-broker.mjs'
+import { services } from '../services.mjs'
+import { pick, saved, search, submit, toasts, visit } from './message-tools.mjs'
 
 test('a record tells its history, is resent as it was, and loads again from a saved file', async (t) => {
   const query = 'demo=off&lang=en&storage=memory'
@@ -90,4 +92,33 @@ test('a record tells its history, is resent as it was, and loads again from a sa
   await says(page, '[data-step=transaction]', /still open/)
   await transaction.evaluate((one) => one.abort())
   await says(page, '[data-step=transaction]', /was aborted/)
+})
+
+test("a service's dead letters return to its input on each broker", async (t) => {
+  const query = 'demo=off&lang=en&storage=memory'
+  const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'records', query })
+  const retryAll = () => page.click('[data-do=retry]')
+  async function resendFirst() {
+    await page.click('[data-do=resend]')
+    await submit(page)
+  }
+  for (const [broker, retries, address, retry] of /** @type {const} */ ([
+    ['kafka', 1, '#/records?topic=kafka-1.dlq', () => page.click('.virtual-row').then(resendFirst)],
+    ['rabbitmq', 1, '#/queues/rabbitmq-1.dlq?vhost=play', retryAll],
+    ['rabbitmq', 0, '#/queues/rabbitmq-0.dlq?vhost=play', retryAll],
+    ['rabbitmq', 2, '#/queues/rabbitmq-2.dlq?vhost=play', () => pick(page, 'queue', 'message').then(resendFirst)],
+    ['activemq', 1, '#/destinations/ActiveMQ.DLQ', retryAll],
+  ])) {
+    const [system, name] = [services(page, broker), `${broker}-${retries}`]
+    const inputs = [{ kind: broker === 'kafka' ? 'topic' : 'queue', name: `${name}-orders` }]
+    const counts = async () => (await system.status(name)).counts
+    await system.put({ name, inputs, failureRate: 1, retry: { retries, delayMs: 10 } })
+    await system.put({ name: `${name}-shop`, outputs: inputs, rate: 10, count: 1 })
+    await becomes(async () => (await counts()).deadLettered, 1)
+    await system.put({ name, inputs, failureRate: 0 })
+    await visit(page, address)
+    if (broker !== 'kafka') await says(page, 'main h1', new RegExp(broker === 'activemq' ? 'DLQ' : name))
+    await retry()
+    await until(`${name} has finished it`, async () => (await counts()).completed === 1)
+  }
 })

@@ -8,6 +8,7 @@ import { path, server } from './server.js'
  * @typedef {import('./types.js').Connection<import('./types.js').AmqpSubscription, import('./types.js').AmqpMessage>} Connection
  * @typedef {import('./types.js').ConnectOptions} ConnectOptions
  * @typedef {import('@cloudamqp/amqp-client').AMQPChannel} Channel
+ * @typedef {import('@cloudamqp/amqp-client').AMQPMessage} Message
  */
 
 /** The page has a user of its own, so that it depends on nobody's password and changes nobody's permissions. */
@@ -16,7 +17,7 @@ const PASSWORD = crypto.getRandomValues(new Uint32Array(4)).join('')
 const LOGINS_MAX = 4
 const [TRANSIENT, PERSISTENT] = [1, 2]
 /** These headers belong to one delivery, or would route a copy to further queues. */
-const NOT_COPIED = ['x-tabmq-id', 'tabmq_attempt', 'CC']
+const NOT_COPIED = /^(x-tabmq-id|tabmq_attempt|CC|x-(first|last)-death-.*)$/
 
 /** The permissions that are being granted, by virtual host. @type {Map<string, Promise<unknown>>} */
 const granting = new Map()
@@ -102,8 +103,17 @@ function storerOf(channel) {
   }
 }
 
-/** @param {Channel} channel @param {ReturnType<typeof storerOf>} store @param {import('@cloudamqp/amqp-client').AMQPMessage} message @returns {import('./types.js').Received} */
-function receivedOf(channel, store, message) {
+/**
+ * The `x-death` of a message that a service gives up. It names the service's input, to which a retry returns the message.
+ * @param {Message} message @param {string} queue
+ */
+function deathsIn({ exchange, routingKey, properties }, queue) {
+  const earlier = [properties.headers?.['x-death'] ?? []].flat().filter((one) => Object(one).queue !== queue)
+  return [{ count: 1, reason: 'rejected', queue, time: new Date(), exchange, 'routing-keys': [routingKey] }, ...earlier]
+}
+
+/** @param {Channel} channel @param {ReturnType<typeof storerOf>} store @param {string} source its queue @param {Message} message @returns {import('./types.js').Received} */
+function receivedOf(channel, store, source, message) {
   const { headers, replyTo, correlationId } = message.properties
   const reply = (/** @type {string} */ text) =>
     channel.basicPublish('', replyTo ?? '', text, { contentType: 'text/plain', correlationId }).catch(() => {})
@@ -119,12 +129,13 @@ function receivedOf(channel, store, message) {
     correlationId: correlationId ?? '',
     reply: replyTo ? reply : null,
     copyTo(queue, retry) {
-      const kept = Object.entries(headers ?? {}).filter(([name]) => !NOT_COPIED.includes(name))
+      const kept = Object.entries(headers ?? {}).filter(([name]) => !NOT_COPIED.test(name))
+      const added = retry ? { tabmq_attempt: String(retry.attempt) } : { 'x-death': deathsIn(message, source) }
       return store(queue, /** @type {Uint8Array | null} */ (message.body), {
         ...message.properties,
         userId: undefined,
         expiration: retry && String(retry.delayMs),
-        headers: { ...Object.fromEntries(kept), ...(retry && { tabmq_attempt: String(retry.attempt) }) },
+        headers: { ...Object.fromEntries(kept), ...added },
       })
     },
     settle: (outcome) => (outcome === 'ack' ? message.ack() : message.reject(outcome === 'requeue')).catch(() => {}),
@@ -145,7 +156,7 @@ function callsOf(channel) {
       for (const binding of bindings) await setBinding(name, binding, true)
       await channel.prefetch(prefetch)
       const consumer = await channel.basicConsume(name, { tag, noAck: ack === 'auto' }, (message) =>
-        received(receivedOf(channel, store, message)),
+        received(receivedOf(channel, store, name, message)),
       )
       // The server cancels a consumer whose queue is deleted.
       consumer.wait().catch(() => channel.closed || cancelled())
@@ -153,7 +164,9 @@ function callsOf(channel) {
     },
     async listenForReplies(tag, received) {
       const name = await declareTemporary()
-      await channel.basicConsume(name, { tag, noAck: true }, (message) => received(receivedOf(channel, store, message)))
+      await channel.basicConsume(name, { tag, noAck: true }, (message) =>
+        received(receivedOf(channel, store, name, message)),
+      )
       return name
     },
     async send({ exchange, key, text, headers, persistent, correlationId, ...message }, replyTo = message.replyTo) {

@@ -11,7 +11,7 @@ export default {
   'traffic.rate.messages': 'Messages per second',
   'traffic.total': 'Total',
   'traffic.total.records':
-    'The records that a producer has written to the running brokers, or the sum of a consumer’s offsets',
+    'The records that a producer has written to the running brokers. They don’t count a consumer’s records.',
   'traffic.total.messages': 'The messages that were published or delivered',
   'traffic.noCommit': { one: 'no commit in {count} partition', other: 'no commit in {count} partitions' },
   'traffic.lag': 'Lag',
@@ -26,7 +26,7 @@ export default {
   'traffic.none.rabbitmq': 'No AMQP client is connected. Clients appear here when they connect.',
   'traffic.none.activemq': 'No STOMP or OpenWire client is connected. Clients appear here when they connect.',
   'traffic.toPlay': 'Send a message in Play',
-  'traffic.note.kafka': "A group's figures follow its commits.",
+  'traffic.note.kafka': "A group's rate and lag follow its commits.",
   'traffic.note.producers': 'A producer is named only if a running broker of tabmq has received its records.',
   'traffic.note.queues': 'The totals include every message since {time}.',
   'traffic.unnamed.rabbitmq': 'To name a client, set its client property connection_name.',

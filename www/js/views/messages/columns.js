@@ -3,6 +3,7 @@ import { html } from 'lit'
 import { jsonFields, rankedFields } from '../../formats/json-fields.js'
 import { t } from '../../i18n/index.js'
 import { openDialog } from '../../kit/dialog.js'
+import { Starts, squeezed } from '../picture/starts.js'
 import { loosely } from './bytes.js'
 
 /** Fields are looked for in this many bytes of a value. */
@@ -22,6 +23,7 @@ export class Columns {
   /** Each field with an example. @type {Map<string, string>} */ #offered = new Map()
   /** @type {Set<string>} */ #sample = new Set()
   /** @type {string[]} */ #suggested = []
+  /** By column. @type {Map<string, Starts>} */ #starts = new Map()
   /** Null until the reader chooses. @type {string[] | null} */ chosen = null
 
   /** @param {{ requestUpdate: () => void }} host */
@@ -55,6 +57,14 @@ export class Columns {
   cells(json) {
     this.#learn(json)
     return this.shown.map((name) => cell(jsonFields(json).get(name) ?? (json.endsWith('…') ? '…' : '–')))
+  }
+
+  /** A cell's text, which keeps what tells it from the others of its column. @param {string} column @param {string} text */
+  text(column, text) {
+    const starts = this.#starts.get(column) ?? new Starts()
+    this.#starts.set(column, starts)
+    if (starts.add(text)) this.#host.requestUpdate()
+    return squeezed(text, starts.of(text))
   }
 
   button() {

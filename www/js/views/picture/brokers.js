@@ -6,6 +6,7 @@ import { css } from '../../kit/css.js'
 import { term } from '../../kit/terms.js'
 import { printable } from './captions.js'
 import { opens } from './messages.js'
+import { squeezed } from './starts.js'
 import { laneClass, nodeName, partitionName } from './names.js'
 import { route } from './route.js'
 
@@ -201,7 +202,7 @@ function cellOf({ has, selection, caption }, { topic, partition }, cell, place, 
     ${place}
     @click=${opens({ topic, partition, offset, record, isLost: state === 'lost' || state === 'stale' })}
   >
-    ${text === details ? '' : above}<bdi>${text || '␣'}</bdi>
+    ${text === details ? '' : above}${squeezed(text || '␣', shown?.start)}
   </button>`
 }
 

@@ -1,7 +1,9 @@
 // What stands for a message in a picture, where only a few characters fit. Runs without a browser.
 import { SHORT_CHARS, jsonFields, rankedFields } from '../../formats/json-fields.js'
+import { Starts } from './starts.js'
 
-/** @typedef {(text: string, key?: string | null) => { text: string, field?: string }} Caption */
+/** @typedef {(text: string, key?: string | null) => { text: string, field?: string, start?: number }} Caption
+ *   start: the length of the beginning that the text shares with another */
 
 /** Browsers draw control characters, and bytes that are not UTF-8, as boxes. @param {string} text */
 export const printable = (text) => text.replace(/\s/g, ' ').replace(/[\p{Cc}\uFFFD]+/gu, '·')
@@ -13,11 +15,13 @@ export const printable = (text) => text.replace(/\s/g, ' ').replace(/[\p{Cc}\uFF
  */
 export function captionAmong(texts) {
   const ranked = rankedFields(new Set(texts.map((text) => text ?? '')))
+  const starts = new Starts()
+  for (const text of texts) if (text && !jsonFields(text).size) starts.add(printable(text))
   return (text, key) => {
     const fields = jsonFields(text)
     const best = ranked.find(({ name }) => fields.has(name))
     if (key && (best ? best.values.length === 1 : /[^\P{Cc}\s]|\uFFFD/u.test(text))) return { text: printable(key) }
-    if (!best) return { text: printable(text) }
+    if (!best) return { text: printable(text), start: starts.of(printable(text)) }
     return { text: printable(distinctEnd(fields.get(best.name) ?? '', best.values)), field: printable(best.name) }
   }
 }

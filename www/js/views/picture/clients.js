@@ -5,6 +5,7 @@ import { number, t } from '../../i18n/index.js'
 import { term } from '../../kit/terms.js'
 import { lagText } from '../../state/lag.js'
 import { opens } from './messages.js'
+import { squeezed } from './starts.js'
 import { laneClass, wrapped } from './names.js'
 
 /**
@@ -76,7 +77,7 @@ function receivedBy({ caption }, { name, topic, received = [] }) {
           title=${mark ? t(`picture.cell.${mark}`) : nothing}
         >
           <button type="button" data-message @click=${opens({ topic, partition: lane, offset, record })}>
-            <bdi>${caption(label ?? '').text || '␣'}</bdi>
+            ${captioned(caption(label ?? ''))}
           </button>
         </li>`,
     )}
@@ -116,3 +117,6 @@ function ofConsumer({ scene }, { state, isForeign, partitions, working }) {
   }
   ${working === null ? '' : html`<small class="pic-working">▸ #${working}</small>`}`
 }
+
+/** @param {ReturnType<import('./captions.js').Caption>} shown */
+const captioned = ({ text, start }) => squeezed(text || '␣', start)

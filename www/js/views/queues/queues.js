@@ -6,7 +6,7 @@ import { attempt, toast } from '../../kit/toasts.js'
 import { server, path } from '../../queues/server.js'
 import { firstOf, idsOf } from '../messages/queues/api.js'
 import '../messages/queues/browser.js'
-import { deathsOf } from '../messages/queues/exact.js'
+import { failedIn } from '../messages/queues/exact.js'
 import { shortName } from '../messages/queues/history.js'
 import { purge } from './dialogs.js'
 import { QueueRates, figures } from './figures.js'
@@ -42,7 +42,7 @@ class Queues extends Inspector {
     const asked = server.api('GET', `${address}/bindings`)
     const [bindings, ids] = await Promise.all([asked, type === 'stream' ? null : idsOf(vhost, name)])
     const first = ids ? await firstOf(vhost, name, ids) : []
-    return { bindings, ids, rates, hasDeadLetters: first.some((message) => deathsOf(message).length) }
+    return { bindings, ids, rates, hasDeadLetters: first.some(failedIn) }
   }
 
   /** @returns {import('../../kit/table.js').Column<Queue>[]} */

@@ -7,14 +7,16 @@ import { isDate } from '../messages/bytes.js'
 import { IdSource } from '../messages/id-source.js'
 import { mayBeEncoded, partsOf } from '../schemas/decode.js'
 import { previewing, schemaTag } from '../schemas/previews.js'
-import { textsOf } from './row.js'
+import { markerOf } from './control.js'
+import { textsOf, transactionTag } from './row.js'
 import { FORMATS } from './lines.js'
 import { sizeOf } from './merge.js'
 import { Reader } from './reader.js'
 import { rangesOf } from './source.js'
 
 /**
- * @typedef {import('./reader.js').Row & { topic: string }} Item
+ * @typedef {import('./reader.js').Row & { topic: string, outcome?: 'commit' | 'abort' | 'open' | null }} Item
+ *   outcome: of its transaction; null if the marker was among records that were not read
  * @typedef {{ id: number, topic: string, partition: number, offset: number }} Ref
  */
 
@@ -23,6 +25,8 @@ const EVERY_MS = 500
 const KEPT_MAX = { records: 1000, bytes: 16 << 20 }
 /** In each turn, so many partitions are read, and so many of the newest records of each. */
 const [PARTITIONS_MAX, RECORDS_MAX] = [24, 50]
+/** So many of the newest records are searched for the marker of a kept record's transaction. */
+const SEARCHED_MAX = 5000
 
 /** The records stay while the view is hidden, and for the next search. Newest first. @type {Map<number, Item>} */
 let kept = new Map()
@@ -72,6 +76,12 @@ export function recentRecords() {
   return kept.values()
 }
 
+/** Gives the records of a marker's producer their outcome. @param {Item[]} open @param {import('./reader.js').Row} marker */
+function stillOpen(open, { key, batch }) {
+  for (const one of open) if (one.batch.producerId === batch.producerId) one.outcome = markerOf(key)
+  return open.filter(({ outcome }) => outcome === 'open')
+}
+
 /** Reads what has arrived. @param {ReturnType<typeof dropDeleted>} ranges */
 async function readNews(ranges) {
   const due = ranges.filter(({ name, from, to }) => from < to && ends.get(name) !== to)
@@ -81,10 +91,22 @@ async function readNews(ranges) {
     const start = Math.max(from, to - RECORDS_MAX, ends.get(name) ?? 0)
     const reader = new Reader(topic, AbortSignal.timeout(10 * EVERY_MS))
     /** @type {Item[]} */ const rows = []
-    for (let next = start; next < to;) {
+    let open = [...kept.values()].filter(
+      (one) => one.outcome === 'open' && one.topic === topic && one.partition === partition,
+    )
+    const unread = Math.max(from, ends.get(name) ?? 0)
+    if (to - unread > SEARCHED_MAX) for (const one of open.splice(0)) one.outcome = null
+    for (let next = open.length ? unread : start; next < to;) {
       const piece = await reader.piece(partition, next)
-      for (const row of piece.rows)
-        if (row.offset >= next && row.offset < to && !row.batch.control) rows.push({ ...row, topic })
+      for (const row of piece.rows) {
+        if (row.offset < next || row.offset >= to) continue
+        if (row.batch.control) open = stillOpen(open, row)
+        else if (row.offset >= start) {
+          /** @type {Item} */ const item = { ...row, topic, outcome: row.batch.transactional ? 'open' : undefined }
+          rows.push(item)
+          if (item.outcome) open.push(item)
+        }
+      }
       next = piece.to
     }
     ends.delete(name)
@@ -93,7 +115,8 @@ async function readNews(ranges) {
   }
   // A partition that can't be read now is read in a later turn.
   const news = (await Promise.all(due.slice(0, PARTITIONS_MAX).map((one) => read(one).catch(() => [])))).flat()
-  if (!news.length) return
+  // Without news, a marker may still have changed a row.
+  if (!due.length) return
   const all = [...news.map((item) => /** @type {const} */ ([++lastId, item])), ...kept]
   all.sort(([a, one], [b, other]) => other.timestamp - one.timestamp || b - a)
   const batches = new Set()
@@ -142,8 +165,9 @@ export class RecentRecords extends IdSource {
 
   content() {
     const labels = [t('records.time'), t('topics.topic'), t('messages.place'), t('record.key')]
-    const data = (/** @type {string | null} */ text, /** @type {unknown} */ fields = '') =>
-      html`<span class=${text === null ? 'none' : ''}>${fields}<bdi>${text ?? 'null'}</bdi></span>`
+    /** @param {string} column @param {string | null} text @param {unknown} fields */
+    const data = (column, text, fields) =>
+      html`<span class=${text === null ? 'none' : ''}>${fields}${this.columns.text(column, text ?? 'null')}</span>`
     return this.contentOf({
       label: t('messages.recentRecords'),
       name: 'recent',
@@ -156,15 +180,21 @@ export class RecentRecords extends IdSource {
         ${labels.map((label) => html`<span>${label}</span>`)}${this.columns.head(t('record.value'))}
       </div>`,
       line: (item, id) => {
-        const { timestamp, topic, partition, offset } = item
+        const { timestamp, topic, partition, offset, outcome } = item
         const previews = Object.values(this.partsOf(item)).map((stored, at) =>
           mayBeEncoded(stored) ? previewing(`recent ${id} ${at}`, () => stored).preview : undefined,
         )
         const { key, value, json, tags } = textsOf(item, previews)
+        const fields = [
+          this.columns.cells(json),
+          outcome === undefined ? '' : transactionTag(outcome),
+          schemaTag(tags[1]),
+        ]
         return html`<div class="record-row recent records">
-          <span>${isDate(timestamp) ? time(timestamp) : '–'}</span><span title=${topic}>${topic}</span
+          <span>${isDate(timestamp) ? time(timestamp) : '–'}</span
+          ><span title=${topic}>${this.columns.text('topic', topic)}</span
           ><span>${partition} · ${number(offset)}</span
-          >${data(key, schemaTag(tags[0]))}${data(value, [this.columns.cells(json), schemaTag(tags[1])])}
+          >${data('key', key, schemaTag(tags[0]))}${data('value', value, fields)}
         </div>`
       },
       refOf: (id) => {

@@ -4,7 +4,7 @@ import { partitionOfKey } from '../../../sdk/index.js'
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { field, wholeNumber } from '../../kit/field.js'
-import { headersOf } from '../messages/bytes.js'
+import { headersOf, loosely } from '../messages/bytes.js'
 import { Data, bytesOf, editable, resend } from '../messages/resend.js'
 import { headerName, partOf } from '../schemas/decode.js'
 
@@ -12,17 +12,38 @@ import { headerName, partOf } from '../schemas/decode.js'
 
 const countOf = (/** @type {string} */ topic) => app.store.sources.partitions(topic).length
 
-/** @param {string} topic @param {import('./reader.js').Row} row */
-export async function resendRecord(topic, row) {
-  const key = await Data.of({ name: 'key', label: t('record.key'), ...partOf(topic, row, 'key') }, { isNullable: true })
+/** The headers of a dead letter (KIP-1191) begin with this. */
+const DEAD = '__dlq.errors.'
+
+/**
+ * A dead letter as it was before it failed, since it would otherwise go to its dead-letter topic again.
+ * @param {string} topic @param {import('./reader.js').Row} row
+ */
+function beforeFailure(topic, row) {
+  const all = headersOf(row.headers)
+  const fact = (/** @type {string} */ name) => loosely(all.findLast(([own]) => own === DEAD + name)?.[1] ?? null)
+  // A share group's dead letter may be only a note, and null would then be sent as a tombstone.
+  if (row.value === null || !app.store.userTopics().includes(fact('topic')))
+    return { topic, partition: row.partition, headers: all }
+  const headers = all.filter(([name]) => !name.startsWith(DEAD))
+  return { topic: fact('topic'), partition: Number(fact('partition')), headers }
+}
+
+/** @param {string} storedIn its topic @param {import('./reader.js').Row} row */
+export async function resendRecord(storedIn, row) {
+  const { topic, partition, headers } = beforeFailure(storedIn, row)
+  const key = await Data.of(
+    { name: 'key', label: t('record.key'), ...partOf(storedIn, row, 'key') },
+    { isNullable: true },
+  )
   const value = await Data.of(
-    { name: 'value', label: t('record.value'), ...partOf(topic, row, 'value') },
+    { name: 'value', label: t('record.value'), ...partOf(storedIn, row, 'value') },
     { isNullable: true },
   )
   // A key that another partitioner has placed must stay in its partition, or its records lose their order.
-  const isPlaced = row.key !== null && countOf(topic) > 0 && partitionOfKey(row.key, countOf(topic)) !== row.partition
+  const isPlaced = row.key !== null && countOf(topic) > 0 && partitionOfKey(row.key, countOf(topic)) !== partition
   return resend({
-    values: { topic, partition: isPlaced ? String(row.partition) : '' },
+    values: { topic, partition: isPlaced ? String(partition) : '' },
     rules: {
       topic: (name) => (app.store.userTopics().includes(name) ? '' : t('topics.none', { topic: name })),
       partition: (text, values) => text.trim() && wholeNumber(0, Math.max(0, countOf(values.topic) - 1))(text, values),
@@ -30,7 +51,7 @@ export async function resendRecord(topic, row) {
     data: [key, value],
     headers: {
       label: t('records.headers'),
-      rows: headersOf(row.headers).map((original) => ({ name: original[0], ...editable(original[1]), original })),
+      rows: headers.map((original) => ({ name: original[0], ...editable(original[1]), original })),
       types: ['text', 'hex', 'null'].map((value) => ({ value, label: t(`messages.as.${value}`) })),
       parse: (name, type, text) => /** @type {Header} */ ([name, bytesOf(type, text)]),
       renamed: ([, bytes], name) => /** @type {Header} */ ([name, bytes]),

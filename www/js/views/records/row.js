@@ -3,6 +3,7 @@ import { html, nothing } from 'lit'
 import { dateTime, number, t, time } from '../../i18n/index.js'
 import { headersOf, isDate, keyPreview, preview } from '../messages/bytes.js'
 import { jsonOf } from '../messages/columns.js'
+import { compressionOf, inflatedStart } from '../messages/compressed.js'
 import { previewOf, schemaTag } from '../schemas/previews.js'
 import { markerOf } from './control.js'
 
@@ -10,14 +11,17 @@ import { markerOf } from './control.js'
 
 /**
  * A key and a value as a list shows them.
- * @param {{ key: Uint8Array | null, value: Uint8Array | null }} row @param {(import('../schemas/previews.js').Preview | undefined)[]} previews of both
+ * @param {Pick<import('./reader.js').Row, 'key' | 'value' | 'headers'>} row @param {(import('../schemas/previews.js').Preview | undefined)[]} previews of both
  */
-export const textsOf = (row, [key, value]) => ({
-  key: keyPreview(key?.bytes ?? row.key),
-  value: preview(value?.bytes ?? row.value, value?.size),
-  json: jsonOf(value?.bytes ?? row.value, value?.size),
-  tags: [key, value].map((one) => (one?.state === 'decoded' ? undefined : one)),
-})
+export function textsOf(row, [key, value]) {
+  const shown = value?.bytes ? value : row.value && inflatedStart(row.value, compressionOf(row))
+  return {
+    key: keyPreview(key?.bytes ?? row.key),
+    value: preview(shown?.bytes ?? row.value, shown?.size),
+    json: jsonOf(shown?.bytes ?? row.value, shown?.size),
+    tags: [key, value].map((one) => (one?.state === 'decoded' ? undefined : one)),
+  }
+}
 
 /**
  * What a list keeps of a record.
@@ -28,7 +32,7 @@ export const brief = ({ partition, offset, timestamp, key, value, headers, batch
   offset,
   timestamp,
   ...textsOf(
-    { key, value },
+    { key, value, headers },
     [decoded.key, decoded.value].map((one) => one && previewOf(one)),
   ),
   headers: headersOf(headers).length,
@@ -45,13 +49,21 @@ export const columns = (fields) =>
     ><span>${t('record.key')}</span>${fields.head(t('record.value'))}
   </div>`
 
-/** @param {Brief} row @param {'commit' | 'abort' | 'open' | null} outcome of the record's transaction @param {unknown} fields their cells */
+/** @param {'commit' | 'abort' | 'open' | null} outcome of a record's transaction */
+export const transactionTag = (outcome) =>
+  html`<b class="tag ${outcome === 'abort' ? 'warn' : ''}">${outcome ? t(`records.tx.${outcome}`) : 'tx'}</b> `
+
+/** @param {Brief} row @param {'commit' | 'abort' | 'open' | null} outcome of the record's transaction @param {import('../messages/columns.js').Columns} fields */
 export function line(
-  { partition, offset, timestamp, key, value, headers, control, marker, transaction, tags },
+  { partition, offset, timestamp, key, value, json, headers, control, marker, transaction, tags },
   outcome,
   fields,
 ) {
-  const tag = control ? t('records.control') : outcome ? t(`records.tx.${outcome}`) : transaction === null ? '' : 'tx'
+  const tag = control
+    ? html`<b class="tag">${t('records.control')}</b> `
+    : transaction === null
+      ? ''
+      : transactionTag(outcome)
   const count = html`<b class="tag" title=${t('records.headerCount', { count: headers })}>+${headers}</b> `
   return html`<div class="record-row">
     <span>${partition}</span><span>${number(offset)}</span
@@ -59,12 +71,10 @@ export function line(
       >${isDate(timestamp) ? time(timestamp) : '–'}</span
     >
     <span class=${key === null || marker ? 'none' : ''}
-      >${schemaTag(tags[0])}<bdi>${marker ? '–' : (key ?? 'null')}</bdi></span
+      >${schemaTag(tags[0])}${fields.text('key', marker ? '–' : (key ?? 'null'))}</span
     >
     <span class=${value === null ? 'none' : ''}
-      >${fields}${tag ? html`<b class="tag">${tag}</b> ` : ''}${headers ? count : ''}${schemaTag(tags[1])}<bdi
-        >${marker ? t(`records.marker.${marker}`) : (value ?? 'null')}</bdi
-      ></span
+      >${fields.cells(json)}${tag}${headers ? count : ''}${schemaTag(tags[1])}${fields.text('value', marker ? t(`records.marker.${marker}`) : (value ?? 'null'))}</span
     >
   </div>`
 }

@@ -171,7 +171,7 @@ export class RecordSource extends Source {
         const { transaction, partition } = found
         const outcome =
           transaction === null ? null : this.#reader?.outcomeOf(found, transaction, ends.get(partition) ?? 0)
-        return line(found, outcome ?? null, this.columns.cells(found.json))
+        return line(found, outcome ?? null, this.columns)
       },
       refAt: (index) => rows.at(index),
       selected: this.picked ? rows.indexOf(this.picked) : -1,

@@ -3,6 +3,7 @@ import { app } from '../../app.js'
 import { addTexts, t } from '../../i18n/index.js'
 import { isReservedTopic } from '../../state/internal-topics.js'
 import { fileOf, hasRegistry, outdate } from '../../state/schemas.js'
+import { compressionOf, inflated } from '../messages/compressed.js'
 import { openCodec, registryState, subjects } from './registry.js'
 
 await addTexts('schemas')
@@ -10,8 +11,8 @@ await addTexts('schemas')
 /**
  * @typedef {import('../../state/schemas.js').Scope} Scope
  * @typedef {import('../messages/filter.js').Row} Row
- * @typedef {{ bytes: Uint8Array | null, scopes: Scope[], header?: Uint8Array, size?: number }} Stored a key or a value.
- *   `header` names its schema. `size`: of the whole, if `bytes` are only its beginning
+ * @typedef {{ bytes: Uint8Array | null, scopes: Scope[], header?: Uint8Array, size?: number, compression?: string }} Stored
+ *   a key or a value. `header` names its schema. `size`: of the whole, if `bytes` are only its beginning
  * @typedef {{ key?: Decoded, value?: Decoded }} DecodedParts
  * @typedef {object} Decoded
  * @property {'decoded' | 'misfit' | 'unknown' | 'unavailable' | 'cut' | 'plain'} state `unknown`: the registry lacks its
@@ -50,7 +51,13 @@ export const headerName = (part) => `__${part}_schema_id`
 export function partOf(topic, record, part) {
   const header = record.headers[headerName(part)]
   const scopes = [{ part, name: topic }]
-  return { bytes: record[part], scopes, header: (Array.isArray(header) ? header.at(-1) : header) ?? undefined }
+  const compression = part === 'value' ? compressionOf(record) : undefined
+  return {
+    bytes: record[part],
+    scopes,
+    header: (Array.isArray(header) ? header.at(-1) : header) ?? undefined,
+    compression,
+  }
 }
 
 /** A 64-bit number begins with a zero too, and so does one in 256 hashes. @param {Stored} stored */
@@ -145,8 +152,9 @@ export const partsOf = (topic, row) =>
 
 /** What a search sees. Throws instead of letting it miss a message. @param {Row} row @param {DecodedParts} decoded @returns {Row} */
 export function searchable(row, { key, value }) {
-  if (!key && !value) return row
+  const plain = row.value && compressionOf(row) ? inflated(row.value)?.bytes : undefined
+  if (!key && !value && !plain) return row
   const failed = [key, value].find((one) => one?.state === 'unavailable')
   if (failed) throw new Error(t('schemas.state.unavailable', { reason: failed.reason }))
-  return { ...row, key: textOf(key) ?? row.key, value: textOf(value) ?? row.value, stored: row }
+  return { ...row, key: textOf(key) ?? row.key, value: textOf(value) ?? plain ?? row.value, stored: row }
 }

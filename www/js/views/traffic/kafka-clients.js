@@ -155,7 +155,8 @@ function members([name, { members }], errors) {
       kind: 'reads',
       topic,
       counts,
-      total: sum(done),
+      // Offsets don't tell how many records it has received, since it may have skipped or repeated any.
+      total: null,
       backlog: lag.total,
       backlogText: lagText(lag),
     }
@@ -170,10 +171,9 @@ function soleReaders(topic) {
       if (group || position === null || name === QUEUE_SERVER) continue
       const [key, tags] = [`reader ${topic} ${name}`, [{ text: t('traffic.noGroup') }]]
       /** @type {Found} */
-      const row = found.get(name) ?? { key, name, tags, kind: 'reads', topic, counts: [], total: 0, backlog: 0 }
+      const row = found.get(name) ?? { key, name, tags, kind: 'reads', topic, counts: [], total: null, backlog: 0 }
       found.set(name, row)
       row.counts.push([`${index} ${key}`, position])
-      row.total = (row.total ?? 0) + position
       row.backlog = (row.backlog ?? 0) + Math.max(0, endOf(partition) - position)
     }
   })

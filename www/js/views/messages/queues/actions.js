@@ -5,7 +5,7 @@ import { field, needed } from '../../../kit/field.js'
 import { openForm } from '../../../kit/form-dialog.js'
 import { attempt, toast } from '../../../kit/toasts.js'
 import { path, server } from '../../../queues/server.js'
-import { deathsOf } from './exact.js'
+import { failedIn } from './exact.js'
 import { diedIn } from './jms.js'
 
 /** @typedef {import('../open.js').QueueRef & { queue: string }} Ref */
@@ -68,7 +68,7 @@ async function remove(ref) {
  * @returns {import('../viewer.js').Action[]}
  */
 export function actionsOn(ref, content, changed) {
-  const from = ref.jms ? diedIn(content) : deathsOf(content)[0]?.queue
+  const from = ref.jms ? diedIn(content) : failedIn(content)
   return [
     ...(from ? [{ name: 'retry-message', label: t('messages.retry'), run: () => retry(ref, from).then(changed) }] : []),
     { name: 'move-message', label: t('messages.move'), run: () => move(ref).then(changed) },

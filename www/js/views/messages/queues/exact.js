@@ -1,6 +1,7 @@
 // A message of the queue server, with the exact type and digits of each header. Runs without a browser.
 import { fromBase64, fromExact, toBase64 } from '../../../formats/base64.js'
 import { asHex, fromHex } from '../bytes.js'
+import { ENCODING_HEADER, compressionNamed } from '../compressed.js'
 
 /**
  * @typedef {import('../../../formats/base64.js').Exact} Text
@@ -63,6 +64,10 @@ export const isCut = (content) => bodyOf(content).length < content.payload_bytes
 
 /** @param {Content} content @param {string} name */
 export const headerOf = ({ headers }, name) => headers?.find(([own]) => own === name)
+
+/** @param {Content} content */
+export const compressionIn = ({ properties, headers }) =>
+  compressionNamed(properties.content_encoding ?? headers?.find(([name]) => ENCODING_HEADER.test(plain(name)))?.[2])
 
 /** A value with all its digits. Arrays and tables are JSON. @param {string} type @param {unknown} value @returns {string} */
 export function textOf(type, value) {
@@ -154,16 +159,37 @@ export function rowOf(content, properties) {
 
 /** @typedef {{ queue: string, reason: string, count: number, time: number }} Death time: seconds since the epoch */
 
-/** The entries of `x-death`, the latest first. A client may send anything under this name. @param {Content} content @returns {Death[]} */
-export function deathsOf(content) {
+/** The entries of `x-death`, the latest first. A client may send anything under this name. @param {Content} content */
+function entriesOf(content) {
   const [, type, entries] = headerOf(content, 'x-death') ?? []
   if (type !== 'array') return []
-  return /** @type {[string, Header[]][]} */ (entries).flatMap(([type, table]) => {
-    if (type !== 'table') return []
-    const { queue, reason, count, time } = Object.fromEntries(table.map(([name, , value]) => [plain(name), value]))
-    if (typeof queue !== 'string' || typeof reason !== 'string') return []
-    return [{ queue, reason, count: Number(count) || 1, time: Number(time) }]
-  })
+  return /** @type {[string, Header[]][]} */ (entries)
+    .filter(([type]) => type === 'table')
+    .map(([, table]) => Object.fromEntries(table.map(([name, , value]) => [plain(name), value])))
+    .filter(({ queue, reason }) => typeof queue === 'string' && typeof reason === 'string')
+}
+
+/** @param {Content} content @returns {Death[]} */
+export const deathsOf = (content) =>
+  entriesOf(content).map(({ queue, reason, count, time }) => ({
+    queue: String(queue),
+    reason: String(reason),
+    count: Number(count) || 1,
+    time: Number(time),
+  }))
+
+/**
+ * True if a message has only waited for its next attempt. It has lost its expiration, so it would never leave that
+ * queue again.
+ * @param {Record<string, unknown>} death
+ */
+const isWait = (death) =>
+  death.reason === 'expired' && 'original-expiration' in death && String(death.queue).endsWith('.retry')
+
+/** The queue to which a retry returns a dead letter of AMQP. @param {Content} content */
+export function failedIn(content) {
+  const [latest] = entriesOf(content)
+  return latest && !isWait(latest) ? String(latest.queue) : undefined
 }
 
 /**
@@ -171,10 +197,8 @@ export function deathsOf(content) {
  * @param {Content} content @returns {Content | null}
  */
 export function beforeDeaths(content) {
-  if (!deathsOf(content).length) return null
-  const [type, table] = /** @type {[string, Header[]][]} */ (headerOf(content, 'x-death')?.[2] ?? []).at(-1) ?? []
-  const fields = new Map(type === 'table' ? table?.map(([name, , value]) => [plain(name), value]) : [])
-  const [exchange, keys] = [fields.get('exchange'), fields.get('routing-keys')]
+  if (!failedIn(content)) return null
+  const { exchange, 'routing-keys': keys } = entriesOf(content).findLast((death) => !isWait(death)) ?? {}
   const key = Array.isArray(keys) && Array.isArray(keys[0]) ? keys[0][1] : null
   if (typeof exchange !== 'string' || typeof key !== 'string') return null
   const headers = content.headers?.filter(([name]) => !/^x-(death$|(first|last)-death-)/.test(plain(name))) ?? null

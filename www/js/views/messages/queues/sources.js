@@ -5,12 +5,13 @@ import { isJms } from '../../../queues/traffic-counts.js'
 import { traffic } from '../../../queues/traffic.js'
 import { preview } from '../bytes.js'
 import { FIELD_BYTES, jsonOf } from '../columns.js'
+import { inflatedStart } from '../compressed.js'
 import { IdSource } from '../id-source.js'
 import { mayBeEncoded } from '../../schemas/decode.js'
 import { schemaTag } from '../../schemas/previews.js'
 import { queuePreview, queuesOf, storedBody } from '../../schemas/queue-previews.js'
 import { read } from './api.js'
-import { bodyOf, deathsOf, isCut, plain, rowOf } from './exact.js'
+import { bodyOf, failedIn, isCut, plain, rowOf } from './exact.js'
 import { clientName, outcomesOf, queueLabel, shortName } from './history.js'
 import { destinationOf, diedIn, fieldsOf, headerText, isReserved } from './jms.js'
 import { QUEUE_FILES } from './lines.js'
@@ -31,8 +32,8 @@ const PENDING = ['queued', 'unacked', 'unknown']
 
 /** @param {string} text @param {boolean} [isBad] */
 const tag = (text, isBad = false) => html`<b class="tag ${isBad ? 'warn' : ''}">${text}</b> `
-/** @param {string} text */
-const cell = (text) => html`<span title=${text}><bdi>${text}</bdi></span>`
+/** @param {Columns} columns @param {string} column @param {string} text */
+const cell = (columns, column, text) => html`<span title=${text}>${columns.text(column, text)}</span>`
 
 /** @param {Columns} columns @param {import('../../schemas/queue-previews.js').Place} place @param {Content} content @param {boolean} jms @param {unknown} [tags] */
 function bodyCell(columns, place, content, jms, tags = '') {
@@ -40,15 +41,15 @@ function bodyCell(columns, place, content, jms, tags = '') {
   const title = t(jms ? 'messages.propertyCount' : 'records.headerCount', { count })
   // A job with attachments begins with a line of JSON.
   const end = content.properties.content_type === 'application/vnd.tabmq.job' ? bodyOf(content).indexOf(0x0a) : -1
-  const decoded = mayBeEncoded(storedBody(place, content)) ? queuePreview(place, content.payload, content) : undefined
+  const stored = storedBody(place, content)
+  const decoded = mayBeEncoded(stored) ? queuePreview(place, content.payload, content) : undefined
+  const shown = decoded?.bytes ? decoded : inflatedStart(bodyOf(content), stored.compression, isCut(content))
   const [body, size] =
     end < 0
-      ? [decoded?.bytes ?? bodyOf(content), decoded?.size ?? content.payload_bytes]
+      ? [shown?.bytes ?? bodyOf(content), shown?.size ?? content.payload_bytes]
       : [bodyOf(content).subarray(0, end), end]
   return html`<span class="body"
-    >${columns.cells(jsonOf(body, size))}${tags}${schemaTag(decoded)}${count ? html`<b class="tag" title=${title}>+${count}</b> ` : ''}<bdi
-      >${preview(body, size)}</bdi
-    ></span
+    >${columns.cells(jsonOf(body, size))}${tags}${schemaTag(decoded)}${count ? html`<b class="tag" title=${title}>+${count}</b> ` : ''}${columns.text('value', preview(body, size) ?? '')}</span
   >`
 }
 
@@ -154,7 +155,7 @@ export class QueueSource extends IdSource {
     const { jms } = this.#queue
     const holder = this.#holders.get(message.id)
     const state = this.#holders.has(message.id) ? 'unacked' : message.state === 'pending' ? 'pending' : 'ready'
-    const from = jms ? diedIn(message) : deathsOf(message)[0]?.queue
+    const from = jms ? diedIn(message) : failedIn(message)
     const tags = [
       from ? tag(t('messages.deadLetter'), true) : '',
       message.delivered_before ? html`<b class="tag" title=${t('messages.now.deliveredBefore')}>↻</b> ` : '',
@@ -162,7 +163,7 @@ export class QueueSource extends IdSource {
     const text = t(`messages.state.${state}`) + (holder ? ` · ${shortName(holder)}` : '')
     return html`<div class="record-row queued">
       <span class=${state} title=${text}>${text}</span>
-      ${cell(jms ? (headerText(message, 'JMSXGroupID') ?? '') : plain(message.routing_key))}
+      ${cell(this.columns, 'key', jms ? (headerText(message, 'JMSXGroupID') ?? '') : plain(message.routing_key))}
       ${bodyCell(this.columns, this.#placeOf(message), message, jms, tags)}
     </div>`
   }
@@ -268,7 +269,8 @@ export class RecentSource extends IdSource {
       ]),
       line: (message) =>
         html`<div class="record-row recent">
-          <span>${time(message.at)}</span>${cell(this.#sender(message))}${cell(this.#target(message))}
+          <span>${time(message.at)}</span
+          >${cell(this.columns, 'sender', this.#sender(message))}${cell(this.columns, 'target', this.#target(message))}
           ${outcomeCell(outcomesOf(message, queue))}
           ${message.content ? bodyCell(this.columns, this.#placeOf(message), message.content, jms) : html`<span class="none">${t('messages.noContent')}</span>`}
         </div>`,

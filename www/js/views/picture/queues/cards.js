@@ -5,6 +5,7 @@ import { duration, number, t } from '../../../i18n/index.js'
 import { css } from '../../../kit/css.js'
 import { opens } from '../messages.js'
 import { visible, wrapped } from '../names.js'
+import { squeezed } from '../starts.js'
 import { route } from '../route.js'
 import { bindingNode, nodeOf } from './layout.js'
 import { limitsOf } from './limits.js'
@@ -85,6 +86,7 @@ function row({ flights, vhost, scene, caption, decoded }, label, queue, messages
       isAgain && t('queues.deliveredBefore'),
       pending && t('queues.notStored'),
     ]
+    const sign = isDone ? '✓ ' : isAgain ? '↻ ' : ''
     const kinds = { done: isDone, redelivered: isAgain, pending, 'under-way': isUnderWay }
     return html`<li
       class=${Object.entries(kinds)
@@ -98,8 +100,7 @@ function row({ flights, vhost, scene, caption, decoded }, label, queue, messages
         aria-current=${route.shown.messages?.some((one) => one.id === id) ? 'true' : nothing}
         @click=${opens({ vhost, id, queue, jms: Boolean(scene.jms), text, labelOf })}
       >
-        <bdi>${isDone ? '✓ ' : isAgain ? '↻ ' : ''}${shown.text || '␣'}</bdi
-        >${group && !isDone ? html`<bdi class="qp-tag">${group}</bdi>` : ''}
+        ${squeezed(sign + (shown.text || '␣'), shown.start && sign.length + shown.start)}${group && !isDone ? html`<bdi class="qp-tag">${group}</bdi>` : ''}
       </button>
     </li>`
   }
