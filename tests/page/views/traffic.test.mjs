@@ -1,12 +1,13 @@
 // Traffic, in the page of `cluster.ui()`, beside apps that use amqplib, stompjs and kafkajs.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { gzipSync } from 'node:zlib'
 import amqplib from 'amqplib'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { over, stompjs } from '../../package/stomp/tools.mjs'
 import { openChromium, until } from '../../support/browser.mjs'
 import { defer, kafkajs, open } from '../../support/node.mjs'
-import { becomes, goTo, ready, says, violations } from '../../support/page.mjs'
+import { becomes, goTo, picture, ready, says, violations } from '../../support/page.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -99,6 +100,17 @@ test('the page opens on what an amqplib app has done, and follows it', async (t)
   await messageOf(page, 'traced').click()
   await says(page, '[data-trace]', /<b>shop<\/b> → audit queued.*invoice-service → audit queued.*c-1/)
 
+  for (const [body, listed, shown] of /** @type {const} */ ([
+    [gzipSync('{"fruit":"pineapple"}'), 'pineapple', /"fruit": "pineapple".*Decompressed from 41 bytes of gzip\.$/],
+    [gzipSync(Buffer.alloc(8 << 20, 'bomb ')), 'bomb bomb', /It has more than 1 MB/],
+    [Buffer.from('mislabelled'), 'mislabelled', /mislabelled.*could not be decompressed/],
+  ])) {
+    await page.click('.record-panel .icon')
+    shop.sendToQueue('audit', body, { contentEncoding: 'gzip' })
+    await messageOf(page, listed).click()
+    await says(page, '[data-part=value]', shown)
+  }
+
   const stop = keepSending(t, async () => {
     shop.sendToQueue('audit', Buffer.from('tick'))
     await shop.waitForConfirms()
@@ -167,7 +179,7 @@ test('the page opens on the groups and records of a kafkajs app', async (t) => {
     `checkout writes to the topic orders | ${written} | –`,
     `billing reads the topic orders ${member}`,
   ]
-  await becomes(() => clientsOf(page), rows(1, 'invoice-service | 1 | 0'))
+  await becomes(() => clientsOf(page), rows(1, 'invoice-service | – | 0'))
   await messageOf(page, 'apples').click()
   await says(page, '[data-history]', /Producer checkout sent the record/)
   // While a record is open, the list keeps its place instead of showing new ones.
@@ -176,10 +188,26 @@ test('the page opens on the groups and records of a kafkajs app', async (t) => {
   const stop = keepSending(t, () => send(`order ${++count}`))
   for (const client of ['checkout', 'billing']) await says(page, rateOf(client), ABOVE_ZERO)
   await stop()
-  await becomes(() => clientsOf(page), rows(count, `invoice-service | ${count} | 0`))
+  await becomes(() => clientsOf(page), rows(count, 'invoice-service | – | 0'))
   await consumer.disconnect()
   await send('pears')
-  await becomes(() => clientsOf(page), rows(count + 1, `no members | ${count} | 1`))
+  await becomes(() => clientsOf(page), rows(count + 1, 'no members | – | 1'))
+
+  for (const topic of ['payment.completed', 'payment.failed']) {
+    const value = gzipSync(`The payment of the order is now ${topic.slice(8)}`)
+    await producer.send({ topic, messages: [{ value, headers: { 'Content-Encoding': 'gzip' } }] })
+    await messageOf(page, topic).waitFor()
+  }
+  await messageOf(page, 'is now failed').click()
+  await says(page, '[data-part=value]', /is now failed/)
+  await picture(page, 'traffic-beside-viewer.png')
+  /** The ends of a row's texts that are shown whole. @param {string} topic */
+  const endsIn = (topic) =>
+    messageOf(page, topic)
+      .locator('.squeezed > :last-child')
+      .evaluateAll((all) => all.filter((one) => one.scrollWidth <= one.clientWidth).map((one) => one.textContent))
+  await becomes(() => endsIn('payment.failed'), ['failed', 'failed'])
+  await page.click('.record-panel .icon')
 
   const admin = kafka.admin()
   defer(t, () => admin.disconnect())
@@ -202,6 +230,20 @@ test('the page opens on the groups and records of a kafkajs app', async (t) => {
   await page.check('dialog [value=run]')
   await page.keyboard.press('Escape')
   await page.waitForSelector('.field-cell:text-is("second-run")')
+
+  const refunds = kafka.producer({ transactionalId: 'refunds', idempotent: true, maxInFlightRequests: 1 })
+  defer(t, () => refunds.disconnect())
+  await refunds.connect()
+  for (const [end, tag] of [
+    ['abort', 'tx aborted'],
+    ['commit', 'tx committed'],
+  ]) {
+    const transaction = await refunds.transaction()
+    await transaction.send({ topic: 'orders', messages: [{ value: `refund to ${end}` }] })
+    await messageOf(page, `refund to ${end}`).getByText('tx open').waitFor()
+    await transaction[end]()
+    await messageOf(page, `refund to ${end}`).getByText(tag).waitFor()
+  }
 
   const key = Buffer.from('0020000000000001', 'hex')
   await producer.send({ topic: 'orders', messages: [{ key, value: '\x08pineapple\x10', headers }] })

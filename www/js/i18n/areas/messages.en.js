@@ -11,6 +11,9 @@ export default {
   'messages.onlyBeginning':
     'The message is no longer in the queue, and it is not among the recorded ones. Only the beginning of its body is known.',
   'messages.recordedPartly': 'Only the beginning of the body was recorded.',
+  'messages.inflated': 'Decompressed from {size} of {compression}.',
+  'messages.inflatedPartly': 'It has more than {max}, and the rest was not decompressed.',
+  'messages.notInflated': 'It is declared as {compression}, but could not be decompressed.',
   'messages.body': 'Body',
   'messages.properties': 'Properties',
   'messages.propertyCount': { one: '{count} property', other: '{count} properties' },

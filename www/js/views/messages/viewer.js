@@ -12,6 +12,7 @@ import { schemas } from '../../state/schemas.js'
 import { decode, mayBeEncoded } from '../schemas/decode.js'
 import { fileButton } from '../schemas/file-button.js'
 import { sentenceOf } from '../schemas/previews.js'
+import { decompressed } from './decompressed.js'
 import { SHOWN_BYTES, asAscii, asInteger, forms, isDate, preview, shown } from './bytes.js'
 
 useStyles('./messages.css', import.meta.url)
@@ -25,6 +26,7 @@ await addTexts('messages')
  * @property {import('../schemas/decode.js').Stored} [stored] what a schema may decode
  * @property {string} [none] what null means
  * @property {number} [size] of the whole, if `bytes` are only its beginning
+ * @property {string} [note]
  *
  * @typedef {object} Step one sentence of a history
  * @property {unknown} text
@@ -108,7 +110,8 @@ class Viewer extends View {
   }
 
   render() {
-    const { title, lead, notes = [], warning, actions = [], parts = [], facts, history, trace, more } = this.message
+    const { title, lead, notes = [], warning, actions = [], facts, history, trace, more } = this.message
+    const parts = this.message.parts?.map(decompressed) ?? []
     // A long history pushes the body off the screen.
     const body = parts.at(-1)
     const { decoded, json } = (body && this.#decoding(body)) ?? {}
@@ -222,6 +225,7 @@ class Viewer extends View {
         role="group"
         aria-label=${label}
       ><code>${text}</code>${ascii ? html`<code>${ascii}</code>` : ''}</pre>
+      ${part.note ? html`<p class="rate" data-note="part">${part.note}</p>` : ''}
       ${integer ? html`<p class="rate">${t('messages.asInteger', { integer })}</p>` : ''}
       ${whole > shownBytes ? html`<p class="rate">${t('records.cut', { shown: { bytes: shownBytes }, size: { bytes: whole } })}</p>` : ''}
       ${decoded && stored && !(integer && decoded.state === 'plain') ? schemaNote(decoded, stored.scopes) : ''}
