@@ -50,7 +50,7 @@ test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and
   assert.deepEqual(await violations(page), [])
 })
 
-test('an open page follows a restart of the command, and not another program at its port', async (t) => {
+test('an open page connects again, and follows a restart of the command, but not another program at its port', async (t) => {
   const [cache, { env }] = [await temporaryProfile(t), process]
   const start = async () => {
     process.env = { ...env, XDG_CACHE_HOME: cache }
@@ -62,6 +62,16 @@ test('an open page follows a restart of the command, and not another program at 
   const first = await start()
   const page = await (await openChromium(t)).open(`${first.url}&lang=en#/topics`)
   await ready(page)
+  const reloaded = page.waitForEvent('load')
+  await page.evaluate(() => {
+    WebSocket.prototype.send = function () {
+      this.close()
+    }
+    globalThis.tabmq.admin.listTopics().catch(() => {})
+  })
+  await reloaded
+  await ready(page)
+  await says(page, '#status', /^1 of 1/)
   const recorded = (await fetch(new URL('/running/earlier', first.url))).headers.get('tabmq-address')
   await first.end()
 

@@ -43,11 +43,15 @@ export function store(name, value) {
   }
 }
 
+const isWork = (/** @type {string} */ name) => /^(tabmq\.)?(draft|code\.(?!chosen))/.test(name)
+
+/** True if a reload would lose code or a lesson. */
+export const hasUnsavedWork = () => [...refused.keys()].some(isWork)
+
 /** True if the user has written code or a lesson at this origin. */
 export function hasOwnWork() {
-  const isWork = (/** @type {string} */ name) => /^(tabmq\.)?(draft|code\.(?!chosen))/.test(name)
   try {
-    return [...refused.keys()].some(isWork) || Object.keys(localStorage).some(isWork)
+    return hasUnsavedWork() || Object.keys(localStorage).some(isWork)
   } catch {
     return false
   }

@@ -3,13 +3,22 @@ import { html } from 'lit'
 import { app } from '../app.js'
 import { lang, t } from '../i18n/index.js'
 import { visit, withOption } from '../kit/router.js'
-import { hasOwnWork } from '../kit/settings.js'
+import { hasOwnWork, hasUnsavedWork } from '../kit/settings.js'
 import { attempt } from '../kit/toasts.js'
 import { View } from '../kit/view.js'
 import { lasting } from '../views/last-known.js'
 import { restartKey, runningAt } from './restart.js'
 
 const ASK_EVERY_MS = 1000
+/** A page that is disconnected again and again reloads itself at most this often. */
+const RELOAD_EVERY_MS = 15_000
+
+/** False while a reload would lose what the user has typed, or follow the last one too soon. */
+function mayReload() {
+  const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'))
+  const isTooSoon = navigation?.type === 'reload' && performance.now() < RELOAD_EVERY_MS
+  return !isTooSoon && !hasUnsavedWork() && !document.querySelector('dialog:modal')
+}
 
 /** @param {string} name @param {string} label @param {() => unknown} run */
 const button = (name, label, run) => html`<button type="button" data-do=${name} @click=${run}>${label}</button>`
@@ -29,6 +38,11 @@ class Elsewhere extends View {
 
   async #follow() {
     const found = (this.#found = await runningAt())
+    // The command still runs, and has only disconnected this page.
+    if (found?.port === location.port && mayReload()) {
+      clearInterval(this.#timer)
+      return location.reload()
+    }
     if (found && found.port !== location.port) {
       found.searchParams.set('lang', lang())
       found.hash = location.hash
