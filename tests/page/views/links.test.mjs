@@ -56,6 +56,8 @@ test(
     await first.fill('dialog [name=text]', "it's `${x}` 주문 {n}")
     await first.keyboard.press('Enter')
     await first.waitForSelector('[data-menu="/producer-1"]')
+    await first.click('.play-layers summary')
+    await first.click('[data-layer=quorum]')
     await goTo(first, 'share')
     const kafkaProgram = await savedBy(first, 'save-program')
     await goTo(first, 'rabbitmq')
@@ -81,6 +83,10 @@ test(
     await page.waitForSelector('[data-menu=kitchen]')
     await switchTo(page, 'kafka')
     await page.locator('.pic-received', { hasText: "it's `" }).first().waitFor()
+    assert.deepEqual(
+      await page.$$eval('[data-layer][aria-pressed=true]', (all) => all.map((one) => one.dataset.layer)),
+      ['quorum'],
+    )
     await page.close()
 
     const { env } = await startBroker(t)

@@ -1,5 +1,6 @@
 // The Lab for free play: `#/lab?t=<time>&script=<the script, packed>`.
 import { html } from 'lit'
+import { guard } from 'lit/directives/guard.js'
 import { option } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { dropZone } from '../../kit/drop.js'
@@ -9,6 +10,7 @@ import { labAddress, packed, save, sourceAddress, textOf, writeAddress } from '.
 import { FIRST_RUN, follow, session } from '../../lab/free-play.js'
 import { loadQueuePart } from '../../lab/queue-part.js'
 import '../learn/present.js'
+import { layersIn, layersQuery } from '../picture/layers.js'
 import './bench.js'
 import { openCommand } from './controls.js'
 import { checkFields, formDialog } from './forms.js'
@@ -23,6 +25,7 @@ const isSource = option('source') === 'lab'
 class Lab extends Part {
   static properties = { param: {}, query: { attribute: false } }
   session = session
+  /** The details of the link that was opened last. @type {import('../../lab/types.js').Layer[]} */ #linked = []
 
   constructor() {
     super()
@@ -42,6 +45,7 @@ class Lab extends Part {
 
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
+    if (changed.has('query') && this.query.has('layers')) this.#linked = layersIn(this.query)
     if (changed.has('query') && !isSource)
       follow(this.query, () => this.isConnected).catch((error) => this.session.fail(error))
   }
@@ -63,11 +67,21 @@ class Lab extends Part {
       </div>
       ${
         run
-          ? html`<tabmq-bench .session=${this.session} .isFree=${true}></tabmq-bench>${this.#files(run.sight, again)}`
+          ? html`<tabmq-bench
+                .session=${this.session}
+                .isFree=${true}
+                .layers=${guard([this.#linked], () => ['copies', ...this.#linked])}
+              ></tabmq-bench
+              >${this.#files(run.sight, again)}`
           : error
             ? [errorNote(error), again]
             : loadingNote(this.session)
       }`
+  }
+
+  /** @returns {import('../../lab/types.js').Layer[]} */
+  #layers() {
+    return Object(this.querySelector('tabmq-bench')).layers ?? []
   }
 
   /** @param {Sight} sight */
@@ -114,7 +128,9 @@ class Lab extends Part {
               </button>`
           : ''
       }
-      <tabmq-present .hash=${() => labAddress(sight.script, session.now)}></tabmq-present>
+      <tabmq-present
+        .hash=${() => labAddress(sight.script, session.now).replace('?', `?${layersQuery(this.#layers())}`)}
+      ></tabmq-present>
     </div>`
   }
 

@@ -17,7 +17,7 @@ import { ensureTopic, kafkaRegistry, kafkaServices } from '../../work/services.j
 import { lastKnown } from '../last-known.js'
 import { playBar } from '../map/bar.js'
 import { openMessage } from '../messages/open.js'
-import { layerSwitches } from '../picture/layers.js'
+import { layerSwitches, layersIn, played } from '../picture/layers.js'
 import '../picture/picture.js'
 import { schemas } from '../../state/schemas.js'
 import { Composer } from './composer.js'
@@ -66,7 +66,8 @@ class Play extends View {
     /** The first partition that is drawn. */ this.from = 0
     this.room = 6
     /** @type {Selection | null} */ this.selection = null
-    /** @type {Layer[]} */ this.layers = host?.mode === 'devtools' ? ['commits'] : ['copies']
+    /** @type {Layer[]} */ this.layers =
+      host?.mode === 'devtools' ? ['commits'] : ['copies', ...layersIn(route().query)]
     for (const type of ['pointerdown', 'pointerup', 'pointercancel', 'pointerleave'])
       this.addEventListener(type, ({ target }) => {
         if (this.#isPressed) this.#changed()
@@ -125,6 +126,7 @@ class Play extends View {
     const topic =
       [this.param, this.#lastShown, this.topic].find((name) => topics.has(name)) ?? this.#chooser.preferred()
     if (topic !== this.topic) this.#show(topic)
+    if (this.matches('main > *')) played.layers = this.layers
   }
 
   render() {

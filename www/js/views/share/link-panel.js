@@ -10,6 +10,7 @@ import { View } from '../../kit/view.js'
 import { checkSetup } from '../../queues/setup-check.js'
 import { broker } from '../../shell/broker.js'
 import { addressOfProgram } from '../code/link.js'
+import { layersQuery, played } from '../picture/layers.js'
 import { qrCode } from '../qr-code.js'
 import { ScenarioError, encode, fileOf } from '../../setups/scenario.js'
 import { present } from './stage.js'
@@ -179,10 +180,11 @@ class LinkPanel extends View {
     }
     const program = this.#program
     const view = route().name === 'map' ? 'view=map&' : ''
+    const layers = broker() === 'kafka' || this.#isWhole ? layersQuery(played.layers) : ''
     if (program !== undefined)
       await this.#job.run(t('share.making'), async () => copyAddress(addressOfProgram(program)))
     // Every release looks for a scenario at `#/share`, so an older one can say that it is too old.
-    else await this.#withScenario((scenario) => copyAddress(`#/share?${view}scenario=${encode(scenario)}`))
+    else await this.#withScenario((scenario) => copyAddress(`#/share?${view}${layers}scenario=${encode(scenario)}`))
     if (this.#link && !isCopied) this.#job.say(t('share.notCopied'))
     await this.updateComplete
     this.querySelector(/** @type {'input'} */ ('[name=link]'))?.select()

@@ -11,6 +11,7 @@ import { toast } from '../../kit/toasts.js'
 import { chooseBroker, pathOf } from '../../shell/broker.js'
 import { FIRST, addressOf, destroy, isInIndexedDb, remember } from '../../state/clusters.js'
 import { SETUP_FILE, VISITS_MAX, noteVisit, visitOf, visits } from '../../state/visits.js'
+import { layersIn, layersQuery } from '../picture/layers.js'
 import { isHeavy, withClientsStopped } from './load.js'
 import { decode, parseFile } from '../../setups/scenario.js'
 import { putOn, steps } from './stage.js'
@@ -46,7 +47,8 @@ function newVisit({ brokers }, text) {
   const open = option('name') || FIRST
   remember(name, { brokers, profile: 'lab' })
   noteVisit({ name, from: visitOf(open)?.from ?? open, isBuilt: false })
-  const address = new URL(addressOf(name, `#/play?${opensOnMap() ? 'view=map&' : ''}scenario=${text}`))
+  const shown = (opensOnMap() ? 'view=map&' : '') + layersQuery(layersIn(route().query))
+  const address = new URL(addressOf(name, `#/play?${shown}scenario=${text}`))
   if (option('storage') === 'memory') address.searchParams.set('storage', 'memory')
   return address
 }
