@@ -259,7 +259,7 @@ test('Inspect counts, retries, purges, unbinds and deletes, and scrolls through 
   await pick(page, 'queue', 'm0')
   await says(page, '[data-history]', /This history is incomplete/)
   await page.$eval('[data-list=queue] .virtual', (box) => box.scrollTo(0, box.scrollHeight / 2))
-  const middle = page.locator('[data-list=queue] .virtual-row:has(bdi:text-is("m50003"))')
+  const middle = page.locator('[data-list=queue] .virtual-row:has(bdi:text-matches("^m50003$"))')
   const place = await middle.boundingBox()
   assert.ok((await page.locator('main *').count()) < 900)
   // The rows stay in their places while the queue's head is consumed.

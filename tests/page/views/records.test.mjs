@@ -569,7 +569,7 @@ test(
     await begins(page, [299, 298])
     await spread(page, 300, 310)
     await begins(page, [309, 308, 307, 306])
-    const placeOf = (value) => page.locator(`.virtual-row:has(bdi:text-is("${value}"))`).boundingBox()
+    const placeOf = (value) => page.locator(`.virtual-row:has(bdi:text-matches("^${value}$"))`).boundingBox()
     await page.$eval('.virtual', (box) => box.scrollTo(0, 3007))
     await shows(page, 'n205')
     const scrolled = await placeOf('n205')
