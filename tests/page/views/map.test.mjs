@@ -9,7 +9,7 @@ import { Layouts } from '../../../www/js/views/map/layout.js'
 import { mermaidOf } from '../../../www/js/views/map/mermaid.js'
 import { openChromium, startSite, temporaryProfile } from '../../support/browser.mjs'
 import { defer, open } from '../../support/node.mjs'
-import { becomes, openPage, picture, ready, says, switchTo, violations } from '../../support/page.mjs'
+import { becomes, goTo, openPage, picture, ready, says, switchTo, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
 import { linkIsOpen, linkMadeIn } from './exported.mjs'
 
@@ -294,6 +294,16 @@ test('the map of an app shows what is lost, and keeps a stopped service in one p
   await page.click('.map-dock [data-do=latest]')
   await says(page, '[data-sentence]', /was lost at amq.topic/)
   assert.deepEqual(await violations(page), [])
+
+  await goTo(page, 'share')
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write'], { origin: new URL(url).origin })
+  await page.click('[data-do=copy-mermaid]')
+  await becomes(
+    async () =>
+      /^flowchart LR.*"web".*"order.created"/s.test(await page.evaluate(() => navigator.clipboard.readText())),
+    true,
+  )
+  await picture(page, 'map-share.png')
 })
 
 test("a subscriber's own queue is a part of its card, and Mermaid has it again", () => {

@@ -37,7 +37,7 @@ export default {
   'build.target.temporary': '{name}의 임시 큐',
   'build.drop': '{destination}{을/를} {source}에 바인딩',
   'build.handle.exchange': '{name}에 바인딩: 큐나 익스체인지로 끌거나 클릭하세요',
-  'build.handle.queue': '{name}의 컨슈머 추가: 컨슈머 쪽으로 끌거나 클릭하세요',
+  'build.handle.queue': '{name} 큐를 읽는 서비스 추가: 컨슈머 쪽으로 끌거나 클릭하세요',
   'build.acks.work': '처리를 마친 뒤',
   'build.acks.manual': '직접',
   'build.acks.auto': '하지 않음(자동)',

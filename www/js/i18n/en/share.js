@@ -72,8 +72,8 @@ export default {
   'share.needsNew': 'Load the snapshot into a new cluster instead, for example with npx tabmq --load.',
   'share.importNew': 'Import into a new cluster',
   'share.importedNew': 'Imported {name} into the new cluster {cluster}.',
-  'share.leftOut':
-    'A setup does not include messages, offsets, users, passwords, broker and group configs, empty virtual hosts, or the clients and temporary queues of other programs.',
+  'share.mermaid': 'Copy as Mermaid',
+  'share.mermaidHint': 'The map as a diagram for Markdown files.',
   'share.copied': 'The link is on your clipboard.',
   'share.notCopied': 'The browser did not allow copying. Copy the link from the field.',
   'share.showCode': 'QR code',

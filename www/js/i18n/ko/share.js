@@ -69,8 +69,8 @@ export default {
   'share.needsNew': 'npx tabmq --load 등으로 새 클러스터에 불러오세요.',
   'share.importNew': '새 클러스터로 가져오기',
   'share.importedNew': '{name} 파일을 새 클러스터 {cluster}{으로/로} 가져왔습니다.',
-  'share.leftOut':
-    '메시지, 오프셋, 사용자, 비밀번호, 브로커와 그룹의 설정, 빈 가상 호스트, 다른 프로그램의 클라이언트와 임시 큐는 구성에 들어가지 않습니다.',
+  'share.mermaid': 'Mermaid로 복사',
+  'share.mermaidHint': '지도를 Markdown 문서에 넣을 다이어그램으로 복사합니다.',
   'share.copied': '링크를 클립보드에 복사했습니다.',
   'share.notCopied': '브라우저가 복사를 허용하지 않았습니다. 입력란에서 링크를 직접 복사하세요.',
   'share.showCode': 'QR 코드',

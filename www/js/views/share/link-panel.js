@@ -4,6 +4,7 @@ import { app } from '../../app.js'
 import { download } from '../../download.js'
 import { lang, t } from '../../i18n/index.js'
 import { Job } from '../../kit/job.js'
+import { copy as copyText } from '../../kit/parts.js'
 import { hasUrl, route } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
@@ -23,7 +24,7 @@ useStyles('./panels.css', import.meta.url)
 const CLIENTS = { kafka: 'kafkajs', rabbitmq: 'amqplib', activemq: '@stomp/stompjs' }
 
 const shownView = () =>
-  /** @type {(Element & { vhost?: string, program?: string, leftovers?: string[] }) | null} */ (
+  /** @type {(Element & { vhost?: string, program?: string, leftovers?: string[], mermaid?: string }) | null} */ (
     document.querySelector('main > .view')
   )
 
@@ -76,7 +77,7 @@ class LinkPanel extends View {
     return html`<h3>${t('share.scenario')}</h3>
       ${this.#scenario ? summary(this.#scenario) : ''}
       ${this.#scenario ? this.#warnings.map((text) => html`<p class="note bad" data-note="setup-warning">${text}</p>`) : ''}
-      <p class="hint">${hasLinks ? t('share.scenarioHint') : ''} ${t('share.leftOut')}</p>
+      ${hasLinks ? html`<p class="hint">${t('share.scenarioHint')}</p>` : ''}
       <label class="inline"
         ><input
           type="checkbox"
@@ -93,6 +94,7 @@ class LinkPanel extends View {
         ${file('save-program', t('share.saveProgram'), about, () => this.#saveProgram())}
         ${broker() === 'rabbitmq' ? file('save-definitions', t('share.saveDefinitions'), t('share.definitionsHint'), () => this.#saveDefinitions()) : ''}
         ${file('save-setup', t('share.saveSetup'), t('share.setupHint'), () => this.#save('tabmq-setup.json', fileOf))}
+        ${shownView()?.mermaid ? file('copy-mermaid', t('share.mermaid'), t('share.mermaidHint'), () => copyText(shownView()?.mermaid ?? '')) : ''}
       </div>
       <button
         type="button"
