@@ -119,6 +119,35 @@ test('saved programs do what their setups say', { timeout: 240_000 }, async (t) 
       assert.deepEqual(['broken failed', `${NAME} sent`, 'slow received'].map(times), [2, 1, 1])
     })
 
+  for (const broker of /** @type {const} */ (['kafka', 'rabbitmq', 'activemq']))
+    await t.test(`on ${broker}, a handler is unchanged, and decides`, async (t) => {
+      const places = (...names) => names.map((name) => ({ name: `handled-${name}` }))
+      const handler = [
+        'state.calls = (state.calls ?? 0) + 1',
+        "if (state.calls === 1) throw new Error('not yet')",
+        "if (input === 'handled-new') send('handled-ask', { step: 1 }, { key: 'mine' })",
+        "else if (message.json.step < 3) send('handled-ask', { step: message.json.step + 1 })",
+        "else send('handled-done', `${message.key}",
+        '${state.calls}`)',
+      ].join('\n')
+      const services = [
+        { name: 'once', outputs: places('new'), count: 1 },
+        {
+          name: 'lead',
+          inputs: places('new', 'reply'),
+          outputs: places('ask', 'done'),
+          handler,
+          retry: { delayMs: 10 },
+        },
+        { name: 'echo', inputs: places('ask'), outputs: places('reply') },
+        ...['end', 'clerk'].map((name) => ({ name, inputs: places('done', 'new') })),
+      ]
+      const source = programOf(translate(scenarioOf({ services }), broker).scenario)
+      assert.ok(source.includes(`\n${handler}\n`))
+      const program = await runProgram(t, source, { ...env, AMQP_URL: await addVhost(`handled-${broker}`) })
+      await program.prints('lead failed attempt 1', 'end received mine\n5', 'clerk received mine\n5')
+    })
+
   await t.test('a program fills in a text as the page does', () => {
     for (const text of ['', '{n}{n}', '{body}{n}', '{차|a b|1}{n}', '{"a":{n}}{x}{|}', TEXT])
       assert.equal(

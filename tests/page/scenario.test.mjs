@@ -63,6 +63,16 @@ test('versions 1 and 2 are read, and the releases can tell that version 4 is too
   assert.match(encode(scenarioOf(ALL)), /^4\.[A-Za-z0-9_-]+$/)
 })
 
+test('a setup has version 5 only if it has a handler, which can hide nothing', () => {
+  const setupWith = (handler) => scenarioOf({ services: [{ name: 'a', inputs: [{ name: 'x' }], handler }] })
+  for (const [handler, version] of Object.entries({ ' ': 4, 'state.n = 1\n\t// 한글': 5 })) {
+    assert.ok(encode(setupWith(handler)).startsWith(`${version}.`))
+    assert.equal(JSON.parse(fileOf(setupWith(handler))).version, version)
+    assert.equal(decode(encode(setupWith(handler))).scenario.services[0].handler, handler.trim() || undefined)
+  }
+  for (const hidden of '\u2028\u202e\r') assert.throws(() => setupWith(`// a${hidden}run()`), /invisible/)
+})
+
 test('the producers of older links fill in only the number, also after they were saved as services', () => {
   const text = '{a|b} {{하나|𝒜 b}} {body} {n}'
   const old = scenarioOf({
@@ -107,7 +117,7 @@ test('a bad link or file is refused with its reason and its place', () => {
     ...['', 'hello', '3', '0.AAAA', '1.!!', '1.AAAA'].map(
       (text) => /** @type {[string, RegExp]} */ ([text, /incomplete or was changed/]),
     ),
-    ['5.anything at all', /newer version of tabmq \(format 5\)/],
+    ['6.anything at all', /newer version of tabmq \(format 6\)/],
     [seal('{'), /does not contain a setup/],
     [linkOf([1]), /does not contain a setup/],
     [seal(' '.repeat(5e6)), /too large: the limit is 256 KiB/],
@@ -147,7 +157,7 @@ test('a bad link or file is refused with its reason and its place', () => {
   const file = fileOf(scenarioOf(ALL))
   refuses(parseFile, file.slice(0, -9), /not a setup that tabmq saved/)
   refuses(parseFile, 'null', /not a setup that tabmq saved/)
-  refuses(parseFile, file.replace('"version": 4', '"version": 5'), /newer version of tabmq \(format 5\)/)
+  refuses(parseFile, file.replace('"version": 4', '"version": 6'), /newer version of tabmq \(format 6\)/)
   refuses(parseFile, file.padEnd(FILE_MAX + 1), /too large: the limit is 2 MB/)
 })
 

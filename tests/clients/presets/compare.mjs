@@ -57,6 +57,16 @@ const CHECKS = {
     for (const name of ['shipping', 'email']) await printsEachOnce(program, `${name} received paid order `)
   },
   images: (program) => printsEachOnce(program, 'gallery received small-photo-'),
+  async saga(program) {
+    const end = (order) => (order % 3 ? 'shipped' : 'refunded')
+    await program.prints(...FIRST.map((n) => new RegExp(`^saga received {"order":${n},.*"${end(n)}"`, 'm')))
+    assert.doesNotMatch(program.printed.out, /piano.*shipped|(book|lamp).*refund/)
+  },
+  twice: (program) => printsEachOnce(program, 'payment received order '),
+  join: (program) =>
+    program.prints(
+      ...FIRST.map((n) => new RegExp(`^shipping received {"order":${n},"item":"\\w+","amount":\\d+}`, 'm')),
+    ),
   async retries(program, broker) {
     // One invoice in 16 fails three times.
     const first = () => numbers(program, 'auditor received invoice ')[0]

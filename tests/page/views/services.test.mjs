@@ -121,8 +121,9 @@ test("a run's counts are those of the clients' logs, and no order is lost", { ti
     const system = services(page, broker)
     const compare = async () => {
       const logs = await logsOf(page, broker)
-      const { counts } = await system.status(`${broker}-shipping`)
-      const shown = { ...(await system.counts()), repeated: counts.repeated }
+      const { completed, repeated } = (await system.status(`${broker}-shipping`)).counts
+      const { deadLettered } = (await system.status(`${broker}-payment`)).counts
+      const shown = { ...(await system.counts()), completed, repeated, deadLettered }
       return {
         lost: logs.sent.filter((text) => !text || !(logs.shipped.includes(text) || logs.dead.includes(text))),
         wrong: Object.entries(countsOf(logs)).flatMap(([name, count]) =>
@@ -135,14 +136,14 @@ test("a run's counts are those of the clients' logs, and no order is lost", { ti
   }
   assert.ok((await services(page).counts()).repeated > 0, 'shipping never commits')
 
-  await t.test('a cycle is reported, and ends', async () => {
+  await t.test('a cycle without a handler ends after one round, and stops no service', async () => {
     const ring = [{ name: 'ring' }]
     await services(page).put({ name: 'echo', inputs: ring, outputs: ring })
-    await services(page).put({ name: 'once', outputs: ring, count: 1 })
-    await page.getByText('echo got its own output back').waitFor()
-    assert.equal((await services(page).status('echo')).outputs[0].total, 1)
-    await services(page).put({ name: 'many', outputs: ring, count: 1000, rate: 2000 })
-    await becomes(async () => (await services(page).status('echo')).state, 'stopped')
+    await services(page).put({ name: 'many', outputs: ring, count: 300, rate: 1000 })
+    await becomes(async () => (await services(page).status('echo')).counts.completed, 600)
+    const { state, outputs } = await services(page).status('echo')
+    assert.deepEqual([state, outputs[0].total], ['running', 300])
+    assert.equal((await services(page).status('many')).isFinished, true)
   })
 
   await t.test('a message waits while its output is missing, and keeps its bytes', async () => {

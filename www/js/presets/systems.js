@@ -1,10 +1,14 @@
 // The presets that are whole systems. They are written for Kafka, and translated for the other brokers.
 import { CONFIG } from '../demo.js'
+import { allowHandlers } from '../services/handler.js'
 import { translate } from '../setups/translate.js'
 import { read } from '../setups/scenario.js'
 
 /** @param {string} name */
 const topic = (name) => [{ name }]
+/** Handlers that never throw need no places for retries and dead letters. @param {string[]} lines */
+const handling = (...lines) => ({ handler: lines.join('\n'), retry: { retries: 0, deadLetters: false } })
+const ORDER = { key: '{n}', text: '{"order":{n},"item":"{book|lamp|piano}"}', outputs: topic('orders') }
 
 const SYSTEMS = {
   shop: [
@@ -24,14 +28,78 @@ const SYSTEMS = {
     { name: 'billing', rate: 2, key: 'Ann', text: 'invoice {n}', outputs: topic('invoices') },
     { name: 'mailer', inputs: topic('invoices'), workMs: 20, failureRate: 0.4, retry: { delayMs: 600 } },
   ],
+  saga: [
+    { name: 'shop', ...ORDER },
+    {
+      name: 'saga',
+      inputs: ['orders', 'replies'].flatMap(topic),
+      outputs: ['payments', 'shipments'].flatMap(topic),
+      ...handling(
+        "const { order, item, status = 'ordered' } = message.json",
+        'state[order] = status',
+        "if (status === 'ordered') send('payments', { order, item, action: 'charge' })",
+        "if (status === 'charged') send('shipments', { order, item })",
+        "if (status === 'refused') send('payments', { order, item, action: 'refund' })",
+      ),
+    },
+    {
+      name: 'payment',
+      inputs: topic('payments'),
+      outputs: topic('replies'),
+      workMs: 50,
+      ...handling(
+        'const { order, item, action } = message.json',
+        "send('replies', { order, item, status: action === 'charge' ? 'charged' : 'refunded' })",
+      ),
+    },
+    {
+      name: 'shipping',
+      inputs: topic('shipments'),
+      outputs: topic('replies'),
+      workMs: 50,
+      ...handling(
+        'const { order, item } = message.json',
+        "send('replies', { order, item, status: item === 'piano' ? 'refused' : 'shipped' })",
+      ),
+    },
+  ],
+  // Payment is busy nearly all the time, so a kill finds it between a charge and its acknowledgement.
+  twice: [
+    { name: 'shop', rate: 0.5, text: 'order {n}', outputs: topic('orders') },
+    {
+      name: 'payment',
+      inputs: topic('orders'),
+      workMs: 1950,
+      ...handling(
+        'const charges = (state[message.id]?.charges ?? 0) + 1',
+        'state[message.id] = { order: message.text, charges }',
+      ),
+    },
+  ],
+  join: [
+    { name: 'shop', ...ORDER },
+    { name: 'payment', inputs: topic('orders'), workMs: 700, text: '{"amount":{12|30|900}}', outputs: topic('paid') },
+    {
+      name: 'matcher',
+      inputs: ['orders', 'paid'].flatMap(topic),
+      outputs: topic('paid-orders'),
+      ...handling(
+        'const both = (state[message.key] = { ...state[message.key], [input]: message.json })',
+        'if (!both.orders || !both.paid) return',
+        "send('paid-orders', { ...both.orders, ...both.paid })",
+        'delete state[message.key]',
+      ),
+    },
+    { name: 'shipping', inputs: topic('paid-orders') },
+  ],
 }
 
 /** @param {import('../services/types.js').Broker} broker */
 export const systemsOf = (broker) =>
   Object.entries(SYSTEMS).map(([id, services]) => {
-    const topics = services
-      .flatMap(({ outputs = [] }) => outputs)
-      .map(({ name }) => ({ topic: name, partitions: 3, configs: CONFIG }))
+    const names = new Set(services.flatMap(({ outputs = [] }) => outputs).map(({ name }) => name))
+    const topics = [...names].map((name) => ({ topic: name, partitions: 3, configs: CONFIG }))
     const { scenario } = read({ brokers: 3, topics, services, shown: topics[0].topic })
+    allowHandlers(scenario.services)
     return { id, scenario: translate(scenario, broker).scenario, isSystem: true }
   })

@@ -12,6 +12,7 @@ import { VHOST } from './jms/destination.js'
 import { Sender } from './producer.js'
 import { path, server } from './server.js'
 import { DEFAULT_VHOST, PARTS } from './setup-check.js'
+import { topologyOf } from './topology.js'
 
 /**
  * @typedef {import('./types.js').Broker} Broker
@@ -120,6 +121,13 @@ export class Clients extends Registry {
       const settings = kind === 'queue' ? back : { type: routingKey ? 'topic' : 'fanout' }
       await server.api('PUT', path`${kind}s/${vhost}/${name}`, { durable: true, ...settings })
     }
+  }
+
+  /** @param {{ vhost: string, instances: QueueInstance[] }} system */
+  async topology(system) {
+    if (!server.isUp) return null
+    const address = this.broker === 'activemq' ? 'tabmq/jms/scene' : path`tabmq/scene/${system.vhost}`
+    return topologyOf(await server.api('GET', `${address}?messages=0`), system.instances)
   }
 
   /** @param {Service} service */

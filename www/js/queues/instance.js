@@ -10,6 +10,7 @@ import { warnOnce } from '../state/warnings.js'
 import { changes, deliveryOf, textOf } from './client.js'
 import { Sender } from './producer.js'
 import { inputOf, messageTo, subscriptionsOf } from './subscriptions.js'
+import { readsOf } from './topology.js'
 
 /**
  * @typedef {import('./types.js').QueueService} Service
@@ -42,6 +43,7 @@ export class QueueInstance extends Sender {
   #series = newSeries()
   /** @type {WeakMap<Delivery, Received>} */ #received = new WeakMap()
   isWanted = false
+  isFinished = false
   failure = ''
   /** What it has not finished, the oldest first. @type {Delivery[]} */ held = []
   /** Its last deliveries, also of earlier connections, the oldest first. @type {Delivery[]} */ deliveries = []
@@ -71,6 +73,10 @@ export class QueueInstance extends Sender {
     if (this.#stopping) return 'stopping'
     if (this.isWanted) return this.state === 'running' ? 'running' : 'starting'
     return this.failure ? 'failed' : this.tag ? this.state : 'stopped'
+  }
+
+  get reads() {
+    return readsOf(this)
   }
 
   async start() {
@@ -103,9 +109,12 @@ export class QueueInstance extends Sender {
   /** @param {import('./types.js').Connection} connection @param {() => boolean} isCurrent */
   async opened(connection, isCurrent) {
     const { broker, name } = this
+    this.isFinished = false
     this.#runner = new Runner(this.service, {
       send: (output, messages) =>
         Promise.all(messages.map((one) => this.send(messageTo(broker, this.service, output, one)))),
+      seed: this.#owner.seed,
+      decide: this.#owner.decide,
       report: this.#owner.report,
       hindered: (error) => {
         this.failure = error ? t('build.notProducing', { name, reason: explain(error) }) : ''
@@ -114,6 +123,7 @@ export class QueueInstance extends Sender {
       finished: () => {
         this.#series = newSeries()
         this.isWanted = false
+        this.isFinished = true
         this.end('stopped')
         this.#owner.changed()
       },
@@ -155,8 +165,11 @@ export class QueueInstance extends Sender {
   settle(outcome) {
     const [delivery] = this.held
     if (!delivery || this.#isBusy) return
-    if (outcome === 'ack') this.#occupy((runner) => runner.complete([this.#incoming(delivery)]))
-    else this.#finish(delivery, outcome)
+    const message = this.#incoming(delivery)
+    if (outcome === 'ack') return void this.#occupy((runner) => runner.complete([message]))
+    if (outcome === 'reject')
+      this.#runner?.report(this.#keepsRejected(delivery, message.input) ? 'deadLettered' : 'dropped', [message])
+    this.#finish(delivery, outcome)
   }
 
   /** @param {Received} message @param {number} subscription */
@@ -221,13 +234,18 @@ export class QueueInstance extends Sender {
           if (!dead && headers['x-death']) this.#rejectedAgain()
           return dead !== null
         }
+        const isKept = dead !== null && this.#keepsRejected(delivery, input)
         this.#finish(delivery, dead ? 'reject' : 'ack')
-        // ActiveMQ discards any other message.
-        const isKept =
-          headers.persistent === 'true' && (service.inputs[input].kind === 'queue' || service.options.durable)
-        return Boolean(dead && isKept && service.options.ack !== 'auto')
+        return isKept
       },
     }
+  }
+
+  /** True if ActiveMQ makes a dead letter of it. It discards any other rejected message. @param {Delivery} delivery @param {number} input */
+  #keepsRejected(delivery, input) {
+    const { inputs, options } = this.service
+    const isPersistent = this.broker === 'activemq' && this.#received.get(delivery)?.headers.persistent === 'true'
+    return isPersistent && options.ack !== 'auto' && Boolean(inputs[input].kind === 'queue' || options.durable)
   }
 
   #rejectedAgain() {

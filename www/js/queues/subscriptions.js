@@ -50,6 +50,8 @@ export function messageTo(broker, { inputs, options }, { kind, name, routingKey 
   if (broker === 'activemq' && kind !== 'exchange')
     return { ...base, to: { kind, name }, properties: headers, group: key, delayMs }
   const address =
-    kind === 'queue' ? { exchange: '', key: name, needsQueue: inputs.length > 0 } : { exchange: name, key: routingKey }
+    kind === 'queue'
+      ? { exchange: '', key: name, needsQueue: inputs.length > 0 }
+      : { exchange: name, key: message.routingKey ?? routingKey }
   return { ...base, ...address, headers: { ...headers, ...(key && { tabmq_key: key }) } }
 }

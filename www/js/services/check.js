@@ -59,13 +59,28 @@ const queueOptions = {
   ...SENDING,
 }
 
+/** @param {Check<Place>} check @returns {Check<Place>} */
+const withAlias = (check) => (given, place) => {
+  if (!Object.hasOwn(Object(given), 'alias')) return check(given, place)
+  const { alias: wanted, ...rest } = Object(given)
+  const [one, alias] = [check(rest, place), optional(shortText)(wanted, `${place}.alias`)]
+  return alias === null || alias === one.name ? one : { ...one, alias }
+}
+
+/** The reader must see what would run. U+2028, for example, ends a comment in the middle of a line. */
+const handler = where(
+  text(LIMITS.handlerBytes),
+  (one) => !/[^\P{Cc}\n\t]|[\u2028-\u202e\u2066-\u2069\ufeff]/u.test(one),
+  () => t('setup.hidden'),
+)
+
 /** @param {Check<Place>} place @param {Record<string, Check<unknown>>} options @param {{ nameBytes: number, rate: number }} max */
 const serviceWith = (place, options, max = { nameBytes: LIMITS.clientNameBytes, rate: 1000 }) =>
   record({
     name: nonEmpty(max.nameBytes),
     instances: or(whole(1, LIMITS.instances), 1),
     running: flag(true),
-    inputs: list(place, LIMITS.inputs),
+    inputs: list(withAlias(place), LIMITS.inputs),
     workMs: or(between(0, HOUR_MS), 0),
     failureRate: or(between(0, 1), 0),
     retry: or(
@@ -74,12 +89,13 @@ const serviceWith = (place, options, max = { nameBytes: LIMITS.clientNameBytes, 
     ),
     outputs: list(
       where(
-        place,
+        withAlias(place),
         (one) => !isReservedTopic(one.name),
         () => t('produce.reservedTopic'),
       ),
       LIMITS.outputs,
     ),
+    handler: optional(handler),
     text: optional(text(LIMITS.templateBytes)),
     rate: or(between(0.0001, max.rate), 1),
     count: or(whole(0, 1_000_000_000), 0),
@@ -126,7 +142,7 @@ const SERVICES = {
 export const defaultText = (isSource) => (isSource ? 'message {n}' : '{body}')
 
 /** The default of each field. `text` is null, since its default depends on the inputs. @param {Broker} broker */
-export const defaultsOf = (broker) => ({ ...SERVICES[broker]({ name: '-' }, ''), name: '' })
+export const defaultsOf = (broker) => ({ ...SERVICES[broker]({ name: '-' }, ''), name: '', handler: undefined })
 
 /** @param {Place[]} places */
 const distinct = (places) => [...new Map(places.map((one) => [JSON.stringify(one), one])).values()]
@@ -137,13 +153,23 @@ const distinct = (places) => [...new Map(places.map((one) => [JSON.stringify(one
  * @throws {SetupError}
  */
 export function checkService(broker, given, place = 'service') {
-  const service = SERVICES[broker](given, place)
-  const [inputs, outputs] = [service.inputs, service.outputs].map(distinct)
+  const { handler: code, ...service } = SERVICES[broker](given, place)
+  const hasHandler = Boolean(code?.trim()) && service.inputs.length > 0
+  const [inputs, outputs] = [service.inputs, service.outputs].map((places) => {
+    if (!hasHandler) for (const one of places) delete one.alias
+    return distinct(places)
+  })
   if (!inputs.length && !outputs.length) throw new SetupError(`${place}.inputs`, t('setup.idle'))
   if (service.options.durable && (service.instances > 1 || inputs.filter(({ kind }) => kind === 'topic').length !== 1))
     throw new SetupError(`${place}.options.durable`, t('setup.durable'))
   /** @type {unknown} */
-  const checked = { ...service, inputs, outputs, text: service.text ?? defaultText(!inputs.length) }
+  const checked = {
+    ...service,
+    inputs,
+    outputs,
+    text: service.text ?? defaultText(!inputs.length),
+    ...(hasHandler && { handler: code }),
+  }
   return /** @type {ServiceOf<Name>} */ (checked)
 }
 

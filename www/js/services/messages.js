@@ -33,8 +33,35 @@ export const randomHex = (digits) =>
       .padStart(8, '0'),
   ).join('')
 
-/** @param {Service} service */
-const stepOf = ({ name }) => name.replace(/[%/]/g, encodeURIComponent)
+/** Sets a key, and forgets the one that was set longest ago. @template Value @param {Map<string, Value>} map @param {string} key @param {Value} value @param {number} max */
+export function remember(map, key, value, max) {
+  map.delete(key)
+  if (map.set(key, value).size > max) map.delete(map.keys().next().value ?? '')
+}
+
+/** Its part of a route. That of a handler ends with `*`. @param {Service} service */
+export const stepOf = ({ name, handler }) =>
+  name.replace(/[%/]/g, encodeURIComponent).replace(/\*$/, '%2A') + (handler ? '*' : '')
+
+/** @param {Outgoing} message */
+export const stepsOf = ({ headers }) => headers?.tabmq_route?.split('/') ?? []
+
+/** The id of the sent message that it has come of; '' if it has none. @param {Outgoing} message */
+export const idOf = ({ headers }) => headers?.tabmq_id ?? TRACEPARENT.exec(headers?.traceparent ?? '')?.[1] ?? ''
+
+/** A message that no service has sent has no route, so its span tells it from others of its trace. @param {Outgoing} message */
+export const routeOf = ({ headers }) => headers?.tabmq_route ?? `/${headers?.traceparent}`
+
+/** @param {string} route */
+export const isFromOutside = (route) => route.startsWith('/')
+
+/** A number from 0 to 1 that depends only on these facts: FNV-1a, with MurmurHash3's last step. @param {unknown[]} facts */
+export function chanceOf(facts) {
+  let hash = 0x811c9dc5
+  for (const char of facts.join(' ')) hash = Math.imul(hash ^ char.charCodeAt(0), 0x01000193)
+  for (const factor of [0x85ebca6b, 0xc2b2ae35]) hash = Math.imul(hash ^ (hash >>> 15), factor)
+  return ((hash ^ (hash >>> 16)) >>> 0) / 2 ** 32
+}
 
 /** @param {string} [parent] */
 const traceAfter = (parent = '') => `00-${TRACEPARENT.exec(parent)?.[1] ?? randomHex(32)}-${randomHex(16)}-01`
@@ -47,8 +74,11 @@ export const stampOf = ({ traceparent, tabmq_id, tabmq_route, tabmq_attempt } = 
   tabmq_attempt: tabmq_attempt?.toString(),
 })
 
-/** True if it is this service's own output again. @param {Service} service @param {Outgoing} message */
-export const hasPassed = (service, { headers }) => (headers?.tabmq_route ?? '').split('/').includes(stepOf(service))
+/** True if it is this service's own output again, and no handler has sent it there. @param {Service} service @param {Outgoing} message */
+export function hasPassed(service, message) {
+  const steps = stepsOf(message)
+  return steps.lastIndexOf(stepOf(service)) > steps.findLastIndex((step) => step.endsWith('*'))
+}
 
 /** The n-th message of a source. @param {Service} service @param {string} source its id @param {number} n @returns {Outgoing} */
 export function messageOf(service, source, n) {

@@ -12,6 +12,21 @@ const FILLED_CHARS_MAX = 100_000
 /** @type {Record<Broker, Place['kind'][]>} */
 export const KINDS = { kafka: ['topic'], rabbitmq: ['queue', 'exchange'], activemq: ['queue', 'topic'] }
 
+/** The queue of a consumer of ActiveMQ's virtual topic. */
+export const VIRTUAL = /^Consumer\.[^.]+\.(VirtualTopic\..+)$/
+
+/** A message is stopped when it has passed so many services, or has made one instance send so many others. */
+export const RUNAWAY = { steps: 100, descendants: 1000 }
+
+/** A handler is the body of this function. */
+export const HANDLER_HEAD = 'function handle(message, input, state, send) {'
+
+/** The name by which a handler knows an input or an output. @param {Place} place */
+export const aliasOf = ({ alias, name }) => alias ?? name
+
+/** @param {Pick<Service, 'failureRate' | 'handler'>} service */
+export const canFail = ({ failureRate, handler }) => failureRate > 0 || Boolean(handler)
+
 /** @param {Pick<Service, 'inputs'>} service */
 export const isSource = ({ inputs }) => inputs.length === 0
 
@@ -29,8 +44,9 @@ const topicStem = (name) =>
   name.replace(/[^\w.-]/g, (char) => (char <= '~' ? '-' : char.charCodeAt(0).toString(16))).slice(0, 200)
 
 /** Where its dead letters go; null if it has none. @param {Broker} broker @param {Service} service @returns {Place | null} */
-export function deadLettersOf(broker, { name, inputs, failureRate, retry }) {
-  if (!inputs.length || !failureRate || !retry.deadLetters) return null
+export function deadLettersOf(broker, service) {
+  const { name, inputs, retry } = service
+  if (!inputs.length || !canFail(service) || !retry.deadLetters) return null
   if (broker === 'kafka') return { kind: 'topic', name: `${topicStem(name)}.dlq` }
   return { kind: 'queue', name: broker === 'rabbitmq' ? `${name}.dlq` : 'ActiveMQ.DLQ' }
 }
@@ -39,8 +55,10 @@ export function deadLettersOf(broker, { name, inputs, failureRate, retry }) {
  * The queue in which the messages of an input wait for a retry; null if there is none.
  * @param {Broker} broker @param {Service} service @param {Place} input @returns {Place | null}
  */
-export const retryQueueOf = (broker, { failureRate, retry }, { kind, name }) =>
-  broker === 'rabbitmq' && kind === 'queue' && failureRate && retry.retries ? { kind, name: `${name}.retry` } : null
+export const retryQueueOf = (broker, service, { kind, name }) =>
+  broker === 'rabbitmq' && kind === 'queue' && canFail(service) && service.retry.retries
+    ? { kind, name: `${name}.retry` }
+    : null
 
 /** All places that it needs, each once. @param {Broker} broker @param {Service} service */
 export function placesOf(broker, service) {

@@ -6,7 +6,8 @@ import { Notifier } from '../notifier.js'
 import { Saved } from '../state/saved.js'
 import { TabLock } from '../state/tab-lock.js'
 import { checkService } from './check.js'
-import { LIMITS, flag, list, name, record } from './checks.js'
+import { LIMITS, flag, list, name, record, text } from './checks.js'
+import { allowHandlers } from './handler.js'
 import { isLight, isSource } from './model.js'
 import { System } from './system.js'
 
@@ -15,8 +16,12 @@ import { System } from './system.js'
  * @typedef {Record<string, unknown>} Json
  */
 
-/** Version 1 had consumers and producers. */
-const VERSION = 2
+/** Version 1 had consumers and producers. Without handlers, version 2 is written. */
+const VERSION = 3
+/** A handler's state is saved at this interval in ms, and when the page is left. */
+const STATE_EVERY_MS = 1000
+const stateText = text(3 * LIMITS.stateChars)
+const savedState = list(record({ key: stateText, json: stateText }), LIMITS.stateKeys)
 const savedInstances = list(record({ name, isWanted: flag(true) }), LIMITS.instances)
 
 /** @template {import('./types.js').Instance} Instance */
@@ -24,6 +29,7 @@ export class Registry extends Notifier {
   /** @type {TabLock | null} */ #lock = null
   /** @type {Promise<void> | undefined} */ #opening
   /** @type {Map<string, System<Instance>>} */ #systems = new Map()
+  #saveTimer = 0
   /** True until anything is saved. */ isNew = true
 
   /**
@@ -36,6 +42,7 @@ export class Registry extends Notifier {
     this.create = create
     this.saved = new Saved(broker, VERSION)
     this.saved.watch(() => this.#lock?.isHeld || this.read())
+    addEventListener('pagehide', () => this.#saveTimer && this.save())
     host?.signal.addEventListener('abort', () => this.clear())
   }
 
@@ -77,6 +84,11 @@ export class Registry extends Notifier {
     return []
   }
 
+  /** @abstract Null while the broker is down. @param {System<Instance>} _system @returns {Promise<import('./types.js').Topology | null>} */
+  async topology(_system) {
+    return null
+  }
+
   /** @abstract Starts the instances that are wanted and wait. */
   resume() {}
 
@@ -115,7 +127,11 @@ export class Registry extends Notifier {
   /** Ends and forgets all services in this tab. What is saved stays. */
   clear() {
     const { all } = this
-    for (const { entries } of this.#systems.values()) entries.clear()
+    for (const system of this.#systems.values()) {
+      for (const { handler } of system.entries.values()) handler.use()
+      system.entries.clear()
+      system.resetCounts()
+    }
     for (const instance of all) Object.assign(instance, { isWanted: false }).end('stopped')
   }
 
@@ -124,30 +140,41 @@ export class Registry extends Notifier {
     this.isNew &&= !saved
     this.clear()
     /** @type {Service[]} */ const started = []
-    this.saved.intact(this.restore(saved), ({ vhost, service: given, instances }) => {
+    this.saved.intact(this.restore(saved), ({ vhost, service: given, instances, state, isAllowed }) => {
       const [service, system] = [checkService(this.broker, given), this.system(String(vhost))]
       if (typeof vhost !== 'string' || system.get(service.name) || system.instances.length >= LIMITS.allInstances)
         throw new TypeError()
       // A reload must be a way out of too much load, and a source with a count would send its messages twice.
       service.running &&= app.isPlayground && isLight([...started, service]) && !(isSource(service) && service.count)
-      system.enter(service, savedInstances(instances, ''))
+      const rows = savedState(state, '').toReversed()
+      for (const { json } of rows) JSON.parse(json)
+      if (isAllowed === true) allowHandlers([service])
+      system.enter(service, savedInstances(instances, '')).handler.reset(rows.map(({ key, json }) => [key, json]))
       started.push(service)
     })
     this.changed()
   }
 
+  saveSoon() {
+    this.#saveTimer ||= window.setTimeout(() => this.save(), STATE_EVERY_MS)
+  }
+
   /** True if it was written. */
   save() {
+    clearTimeout(this.#saveTimer)
+    this.#saveTimer = 0
     if (!this.isHere || host?.signal.aborted) return false
     const services = [...this.#systems].flatMap(([vhost, system]) =>
-      [...system.entries].map(([name, { instances }]) => ({
+      [...system.entries].map(([name, { service, instances, handler }]) => ({
         vhost,
         service: system.get(name),
         instances: instances.map(({ name, isWanted }) => ({ name, isWanted })),
+        ...(service.handler && { isAllowed: !handler.needsConsent, state: system.stateOf(name).rows }),
       })),
     )
     this.isNew = false
-    const isWritten = this.saved.write({ services, ...this.extras })
+    const version = services.some(({ service }) => service?.handler) ? VERSION : 2
+    const isWritten = this.saved.write({ version, services, ...this.extras })
     this.changed()
     return isWritten
   }

@@ -1,15 +1,31 @@
 // What an instance of a service does, on any broker, from one start to its end. An adapter connects it to a real client.
-import { asText, hasPassed, messageOf, randomHex, resultOf } from './messages.js'
-import { sizeOf } from './model.js'
+import {
+  asText,
+  chanceOf,
+  hasPassed,
+  idOf,
+  messageOf,
+  randomHex,
+  remember,
+  resultOf,
+  routeOf,
+  stepOf,
+  stepsOf,
+} from './messages.js'
+import { RUNAWAY, aliasOf, fill, sizeOf } from './model.js'
 
 /**
  * @typedef {import('./types.js').Service} Service
  * @typedef {import('./types.js').Incoming} Incoming
+ * @typedef {import('./types.js').Outgoing} Outgoing
+ * @typedef {{ message: Outgoing, cause?: Incoming, index: number }} Result index: which of its cause's results it is
  */
 
 /** An instance takes the messages for so much work at once, in ms. Timers are too coarse for each short one. */
 const BATCH_MS = 100
 const BATCH_MAX = 500
+/** A handler's messages take a round trip each. */
+const HANDLED_MAX = 20
 const RESEND_MS = 1000
 const TICK_MS = 20
 /** A source waits when the messages of so many seconds, or so many bytes, are not confirmed. */
@@ -17,6 +33,8 @@ const IN_FLIGHT = { seconds: 2, bytes: 24 << 20, ofGeneratorMin: 1000 }
 const SEND_MAX = 2000
 /** How much of a key tells it from the others, when the order is checked. */
 const KEY_CHARS = 100
+/** The most messages whose descendants an instance counts. */
+const FAMILIES_MAX = 2000
 
 /** The id of a source's messages, and the number of the last one. */
 export const newSeries = () => ({ id: randomHex(8), n: 0 })
@@ -26,6 +44,7 @@ export class Runner {
   #wake = () => {}
   #isHindered = false
   #results = 0
+  /** How many messages it has sent because of each id. @type {Map<string, number>} */ #descendants = new Map()
   /** @type {Set<Promise<unknown>>} */ #busy = new Set()
   isEnded = false
   /** Of a source. `skipped`: due, but more than a second late. */
@@ -39,7 +58,7 @@ export class Runner {
 
   /** How many messages to give to `handle`. */
   get batchSize() {
-    return Math.min(BATCH_MAX, Math.ceil(BATCH_MS / this.service.workMs))
+    return Math.min(this.service.handler ? HANDLED_MAX : BATCH_MAX, Math.ceil(BATCH_MS / this.service.workMs))
   }
 
   /** @param {Service} service */
@@ -63,23 +82,32 @@ export class Runner {
     return this.#track(this.#handle(messages, isRevoked))
   }
 
-  /** Sends the outputs of messages whose work is done, and then acknowledges them. @param {Incoming[]} messages */
+  /** Sends the outputs of messages whose work is done, and then acknowledges them. @param {Incoming[]} messages @returns {Promise<void>} */
   async complete(messages) {
     if (!messages.length || this.isEnded) return
     const { service } = this
-    if (service.outputs.length) {
-      const fresh = messages.filter((message) => !hasPassed(service, message))
-      const results = fresh.map((message) => resultOf(service, message, ++this.#results))
-      const sends = service.outputs.map((_, at) => this.#persist(() => this.#send(at, results)))
-      if ((await Promise.all(sends)).includes(false)) return
-      if (fresh.length < messages.length)
-        this.#adapter.report({ type: 'looped', count: messages.length - fresh.length })
-    }
+    if (service.handler) return this.#handle(messages, () => false)
+    const fresh = service.outputs.length ? messages.filter((message) => !hasPassed(service, message)) : []
+    const runaways = new Set(fresh.filter((message) => this.#isRunaway(message, service.outputs.length)))
+    const results = fresh
+      .filter((cause) => !runaways.has(cause))
+      .map((cause) => ({ cause, n: ++this.#results }))
+      .map(({ cause, n }) => ({ cause, n, message: resultOf(service, cause, n) }))
+    if (!(await this.#forward(service.outputs.map((_, at) => this.#addressed(at, results))))) return
+    this.report('runaway', [...runaways])
+    this.report(
+      'completed',
+      messages.filter((message) => !runaways.has(message)),
+    )
+    for (const message of messages) message.ack()
+  }
+
+  /** Tells how messages have ended. @param {import('./types.js').Ending} type @param {Incoming[]} messages */
+  report(type, messages) {
     for (const input of new Set(messages.map((message) => message.input))) {
       const own = messages.filter((message) => message.input === input)
-      this.#adapter.report({ type: 'completed', input, count: own.length, marks: own.flatMap(marksOf) })
+      this.#adapter.report({ type, input, count: own.length, marks: own.flatMap(marksOf) })
     }
-    for (const message of messages) message.ack()
   }
 
   /** Sends a source's messages, until its end. It goes on from where an earlier runner has left `series`. */
@@ -95,7 +123,10 @@ export class Runner {
       const room = () =>
         Math.min(due, SEND_MAX, inFlightMax(service) - figures.inFlight, (count || Infinity) - series.n)
       while (room() >= 1) {
-        const messages = Array.from({ length: Math.floor(room()) }, () => messageOf(service, series.id, ++series.n))
+        const messages = Array.from({ length: Math.floor(room()) }, () => ({
+          n: ++series.n,
+          message: messageOf(service, series.id, series.n),
+        }))
         due -= messages.length
         this.#track(this.#emit(messages))
       }
@@ -106,25 +137,33 @@ export class Runner {
     }
   }
 
-  /** @param {import('./types.js').Outgoing[]} messages */
+  /** @param {{ n: number, message: Outgoing }[]} messages */
   async #emit(messages) {
     const [{ figures }, count] = [this, messages.length]
     figures.sent += count
     figures.inFlight += count
     const isStored = await this.#attempt(() =>
-      Promise.all(this.service.outputs.map((_, at) => this.#send(at, messages))),
+      Promise.all(this.service.outputs.map((_, at) => this.#send(at, this.#addressed(at, messages)))),
     )
     figures.inFlight -= count
     figures[isStored ? 'acked' : 'failed'] += count
-    if (isStored) this.#adapter.report({ type: 'sent', count })
+    if (isStored)
+      this.#adapter.report({ type: 'sent', count, ids: messages.flatMap(({ message }) => idOf(message) || []) })
   }
 
   /** @param {Incoming[]} messages @param {() => boolean} isRevoked */
   async #handle(messages, isRevoked) {
+    if (this.service.handler) {
+      for (const message of messages) {
+        if (!(await this.#decide(message, attemptOf(message)))) await this.#recover(message)
+        if (this.isEnded || isRevoked()) break
+      }
+      return
+    }
     if (this.service.workMs) await this.#wait(() => this.service.workMs * messages.length)
     /** @type {Incoming[]} */ const succeeded = []
     for (const message of messages) {
-      if (!this.#fails()) {
+      if (!this.#fails(message, attemptOf(message))) {
         succeeded.push(message)
         continue
       }
@@ -135,33 +174,121 @@ export class Runner {
     await this.complete(succeeded)
   }
 
-  #fails() {
-    return Math.random() < this.service.failureRate
+  /** @param {Incoming} message @param {number} attempt */
+  #fails(message, attempt) {
+    const [{ name, failureRate }, seed, id] = [this.service, this.#adapter.seed(), message.headers?.tabmq_id]
+    if (!failureRate) return false
+    // Only the number of an id is the same in each run.
+    const chance =
+      seed === null || !id ? Math.random() : chanceOf([seed, id.split('.')[1], routeOf(message), name, attempt])
+    return chance < failureRate
+  }
+
+  /**
+   * One attempt of a handler; false if it fails. The work time comes last, so a crash in it repeats what the handler has done.
+   * @param {Incoming} message @param {number} attempt
+   */
+  async #decide(message, attempt) {
+    const sends = this.#fails(message, attempt) ? 'failed' : await this.#ask(message)
+    if (sends === 'held') return this.complete([message]).then(() => true)
+    const isRunaway = sends !== 'failed' && sends.length > 0 && this.#isRunaway(message, sends.length)
+    if (sends !== 'failed' && !isRunaway && !(await this.#forward(this.#chosen(message, sends)))) return true
+    await this.#wait(() => this.service.workMs)
+    if (sends === 'failed') return false
+    if (this.isEnded) return true
+    this.report(isRunaway ? 'runaway' : 'completed', [message])
+    message.ack()
+    return true
+  }
+
+  /** Waits while the handler can't run. `held` if the instance ends or loses its handler first. @param {Incoming} message */
+  async #ask(message) {
+    while (!this.isEnded && this.service.handler) {
+      const { inputs, outputs } = this.service
+      const decision = await this.#adapter.decide({
+        ...{ id: idOf(message), key: asText(message.key), text: asText(message.value) },
+        ...{ input: aliasOf(inputs[message.input]), outputs: outputs.map(aliasOf) },
+      })
+      if (decision !== 'held') return decision
+      if (!this.isEnded) await this.#sleep(RESEND_MS)
+    }
+    return 'held'
+  }
+
+  /** What a handler sends to each output. @param {Incoming} cause @param {import('./types.js').Send[]} sends @returns {Result[][]} */
+  #chosen(cause, sends) {
+    const [{ outputs }, n, text] = [this.service, ++this.#results, asText(cause.value)]
+    return outputs.map((place, at) =>
+      sends.flatMap(({ output, value, key, routingKey }, index) => {
+        // Outputs to one exchange differ only in their routing keys.
+        const isTwin = routingKey !== undefined && outputs.findIndex((one) => one.name === place.name) < at
+        if (output !== aliasOf(place) || isTwin) return []
+        const message = {
+          ...resultOf(this.service, cause, n),
+          // A body that is passed on keeps its bytes.
+          value: value === text ? cause.value : value,
+          ...(key !== undefined && { key: key || null }),
+          ...(place.kind === 'exchange' && { routingKey: routingKey ?? fill(place.routingKey ?? '', n) }),
+        }
+        return { message, cause, index: index * outputs.length + at }
+      }),
+    )
+  }
+
+  /** Fills in the output's routing key. @param {number} index @param {{ n: number, message: Outgoing, cause?: Incoming }[]} all @returns {Result[]} */
+  #addressed(index, all) {
+    const { routingKey } = this.service.outputs[index]
+    return all.map(({ n, message, cause }) => ({
+      message: routingKey ? { ...message, routingKey: fill(routingKey, n) } : message,
+      cause,
+      index,
+    }))
+  }
+
+  /** Counts what a message is about to cause. True if that is too much. @param {Incoming} message @param {number} results */
+  #isRunaway(message, results) {
+    const steps = stepsOf(message)
+    if (steps.length >= RUNAWAY.steps) return true
+    // An app may send any number of messages in one trace.
+    if (!message.headers?.tabmq_id && !steps.includes(stepOf(this.service))) return false
+    const sum = (this.#descendants.get(idOf(message)) ?? 0) + results
+    remember(this.#descendants, idOf(message), sum, FAMILIES_MAX)
+    return sum > RUNAWAY.descendants
   }
 
   /** Follows the retry rule after a failed attempt. @param {Incoming} message */
   async #recover(message) {
-    const { input, headers, retryLater } = message
-    for (let attempt = Math.max(1, Number(headers?.tabmq_attempt) || 1); !this.isEnded; attempt++) {
+    const { retryLater } = message
+    for (let attempt = attemptOf(message); !this.isEnded; attempt++) {
       this.#adapter.report({ type: 'failed', count: 1 })
       if (attempt > this.service.retry.retries)
-        return this.#persist(async () => {
-          const type = (await message.giveUp(attempt)) ? 'deadLettered' : 'dropped'
-          this.#adapter.report({ type, input, count: 1 })
-        })
+        return this.#persist(async () =>
+          this.report((await message.giveUp(attempt)) ? 'deadLettered' : 'dropped', [message]),
+        )
       if (retryLater) return this.#persist(() => retryLater(attempt + 1))
-      await this.#wait(() => this.service.retry.delayMs + this.service.workMs)
-      if (!this.#fails()) return this.complete([message])
+      await this.#wait(() => this.service.retry.delayMs + (this.service.handler ? 0 : this.service.workMs))
+      if (this.service.handler) {
+        if (await this.#decide(message, attempt + 1)) return
+      } else if (!this.#fails(message, attempt + 1)) return this.complete([message])
     }
   }
 
-  /** @param {number} output @param {import('./types.js').Outgoing[]} messages */
-  async #send(output, messages) {
+  /** False if the instance ends before all are stored. @param {Result[][]} results of each output */
+  async #forward(results) {
+    const sends = results.map((own, at) => this.#persist(() => this.#send(at, own)))
+    return !(await Promise.all(sends)).includes(false)
+  }
+
+  /** @param {number} output @param {Result[]} results */
+  async #send(output, results) {
     // The user may have removed an output that refuses messages.
     const place = this.service.outputs[output]
-    if (!place || !messages.length) return
-    await this.#adapter.send(place, messages)
-    this.#adapter.report({ type: 'stored', output, count: messages.length })
+    if (!place || !results.length) return
+    await this.#adapter.send(
+      place,
+      results.map(({ message }) => message),
+    )
+    this.#adapter.report({ type: 'stored', output, count: results.length, copies: results.flatMap(copiesOf) })
   }
 
   /** Tries until it succeeds. False if the instance ends first. @param {() => Promise<unknown>} send */
@@ -206,9 +333,21 @@ export class Runner {
   }
 }
 
+/** @param {Incoming} message */
+const attemptOf = ({ headers }) => Math.max(1, Number(headers?.tabmq_attempt) || 1)
+
 /** @param {Incoming} message @returns {import('./types.js').Mark[]} */
-const marksOf = ({ headers, key }) =>
-  headers?.tabmq_id ? [[headers.tabmq_id, headers.tabmq_route ?? '', asText(key).slice(0, KEY_CHARS)]] : []
+function marksOf(message) {
+  const id = idOf(message)
+  return id ? [{ id, route: routeOf(message), key: asText(message.key).slice(0, KEY_CHARS) }] : []
+}
+
+/** @param {Result} result @returns {import('./types.js').Copy[]} */
+function copiesOf({ message, cause, index }) {
+  const id = idOf(cause ?? message)
+  const parent = cause && { route: routeOf(cause), input: cause.input }
+  return id ? [{ id, route: routeOf(message), routingKey: message.routingKey, index, parent }] : []
+}
 
 /** @param {Service} service */
 function inFlightMax(service) {

@@ -3,22 +3,22 @@ import { app } from '../app.js'
 import { t } from '../i18n/index.js'
 import { confirm } from '../kit/dialog.js'
 import { toast } from '../kit/toasts.js'
+import { Accounts } from './accounts.js'
 import { checkService, inDeadCycle } from './check.js'
 import { LIMITS } from './checks.js'
-import { isSource, numbered, placesOf } from './model.js'
-import { Tally, noCounts } from './tally.js'
+import { Handler, allowHandlers } from './handler.js'
+import { canFail, isSource, numbered, placesOf } from './model.js'
+import { Tally } from './tally.js'
 
 /**
  * @typedef {import('./types.js').Service} Service
  * @typedef {import('./types.js').Services} Services
  * @typedef {import('./types.js').Place} Place
  */
-/** @template Instance @typedef {{ service: Service, instances: Instance[], tally: Tally }} Entry */
+/** @template Instance @typedef {{ service: Service, instances: Instance[], tally: Tally, handler: Handler }} Entry */
 
 /** A service has the first of these states that one of its instances has. */
 const STATES = /** @type {const} */ (['running', 'starting', 'stopping', 'failed', 'crashed'])
-/** A cycle with fan-out multiplies its messages, so a service stops when so many have come back. */
-const LOOPED_MAX = 100
 
 /** @param {unknown} a @param {unknown} b */
 const isSame = (a, b) => JSON.stringify(a) === JSON.stringify(b)
@@ -34,6 +34,8 @@ export class System {
   /** The groups and queues that the user has agreed to read, or that the page has read first. @type {Set<string>} */
   #allowed = new Set()
   /** @type {Map<string, Entry<Instance>>} */ entries = new Map()
+  #accounts = this.#newAccounts()
+  /** @type {number | null} */ #seed = null
 
   /** @param {import('./registry.js').Registry<Instance>} registry @param {string} vhost */
   constructor(registry, vhost) {
@@ -87,7 +89,7 @@ export class System {
     if (others.length + service.instances > LIMITS.allInstances)
       throw new Error(t('setup.instances', { max: LIMITS.allInstances }))
     if (
-      service.failureRate &&
+      canFail(service) &&
       inDeadCycle(this.broker, [service, ...new Set(others.map((one) => one.service))]) === service
     )
       throw new Error(t('setup.deadCycle', { name }))
@@ -138,7 +140,10 @@ export class System {
   remove(name, instance) {
     return this.#each(name, instance, false, (one, entry) => {
       entry.instances = entry.instances.filter((other) => other !== one)
-      if (!entry.instances.length) this.entries.delete(name)
+      if (!entry.instances.length) {
+        this.entries.delete(name)
+        entry.handler.use()
+      }
       return one.stop()
     })
   }
@@ -171,11 +176,14 @@ export class System {
   status(name) {
     const entry = this.entries.get(name)
     if (!entry) return undefined
-    const { service, instances, tally } = entry
+    const { service, instances, tally, handler } = entry
     return {
       state: STATES.find((state) => instances.some(({ status }) => status === state)) ?? 'stopped',
       instances: instances.map(({ name, status }) => ({ name, state: status })),
-      failure: instances.find(({ failure }) => failure)?.failure ?? '',
+      failure: instances.find(({ failure }) => failure)?.failure ?? handler.failure,
+      isFinished: instances.every(({ isFinished }) => isFinished),
+      needsConsent: handler.needsConsent,
+      handlerError: handler.error,
       inputs: service.inputs.map((_, at) => tally.flow('inputs', at)),
       outputs: service.outputs.map((_, at) => tally.flow('outputs', at)),
       counts: { ...tally.counts },
@@ -183,20 +191,46 @@ export class System {
   }
 
   counts() {
-    const [sums, entries] = [noCounts(), [...this.entries.values()]]
-    const hasEnds = entries.some(({ service }) => !service.outputs.length)
-    for (const { service, tally } of entries) {
-      const counts = {
-        ...tally.counts,
-        ...(hasEnds && service.outputs.length && { completed: 0, reordered: 0, unchecked: 0 }),
-      }
-      for (const name of /** @type {(keyof typeof sums)[]} */ (Object.keys(sums))) sums[name] += counts[name]
-    }
-    return sums
+    return { ...this.#accounts.ledger.balance }
   }
 
-  resetCounts() {
+  losses() {
+    return this.#accounts.ledger.losses
+  }
+
+  /** @param {number | null} [seed] */
+  resetCounts(seed = null) {
+    this.#accounts.isEnded = true
+    this.#accounts = this.#newAccounts()
     for (const entry of this.entries.values()) entry.tally = new Tally()
+    if (seed === this.#seed) return
+    this.#seed = seed
+    for (const one of this.instances) one.change(one.service)
+  }
+
+  /** @param {string} name */
+  stateOf(name) {
+    const { state = [], forgottenKeys = 0 } = this.entries.get(name)?.handler ?? {}
+    return { rows: [...state].reverse().map(([key, json]) => ({ key, json })), forgottenKeys }
+  }
+
+  /** @param {string} name */
+  async clearState(name) {
+    await this.runHere()
+    this.entries.get(name)?.handler.reset()
+    this.registry.save()
+  }
+
+  /** @param {string} name */
+  async allow(name) {
+    await this.runHere()
+    allowHandlers([this.get(name) ?? {}])
+    this.entries.get(name)?.handler.run(null)
+    this.registry.save()
+  }
+
+  #newAccounts() {
+    return new Accounts(() => this.registry.topology(this))
   }
 
   /**
@@ -206,22 +240,30 @@ export class System {
   enter(service, saved = []) {
     const { name, running } = service
     /** @type {Entry<Instance>} */
-    const entry = this.entries.get(name) ?? { service, instances: [], tally: new Tally() }
-    this.entries.set(name, entry)
-    /** @param {import('./types.js').Report} report */
-    const report = (report) => {
-      const { looped } = entry.tally.counts
-      entry.tally.add(report)
-      if (report.type !== 'looped' || this.entries.get(name) !== entry) return
-      if (!looped) toast(t('service.looped', { name, max: LOOPED_MAX }), 'bad')
-      if ((looped % LOOPED_MAX) + report.count >= LOOPED_MAX) this.stop(name)
+    const entry = this.entries.get(name) ?? {
+      service,
+      instances: [],
+      tally: new Tally(),
+      handler: new Handler(() => this.registry.saveSoon()),
     }
-    const owner = { vhost: this.vhost, report, changed: () => this.registry.save() }
+    this.entries.set(name, entry)
+    entry.handler.use(service.handler)
     for (let at = entry.instances.length; at < service.instances; at++) {
       const taken = this.names.toSpliced(this.names.indexOf(name), 1)
       const wanted = saved[at]?.name ?? (service.instances === 1 && name)
       const own = wanted && !taken.includes(wanted) ? wanted : numbered(name.replace(/-\d+$/, ''), taken, at + 1)
-      const instance = this.registry.create(own, service, owner)
+      /** @type {Instance} */
+      const instance = this.registry.create(own, service, {
+        vhost: this.vhost,
+        seed: () => this.#seed,
+        decide: (call) => entry.handler.run(call),
+        changed: () => this.registry.save(),
+        report: (report) => {
+          const { tally } = entry
+          tally.add(report)
+          this.#accounts.add({ report, tally, service: instance.service, subscriptions: instance.reads })
+        },
+      })
       instance.isWanted = running && (saved[at]?.isWanted ?? true)
       entry.instances.push(instance)
     }
@@ -235,6 +277,8 @@ export class System {
     for (const side of /** @type {const} */ (['inputs', 'outputs']))
       if (!isSame(entry.service[side], service[side])) entry.tally.meters[side] = []
     entry.service = service
+    // A syntax error shows before the first message.
+    if (service.handler) entry.handler.run(null)
     const surplus = entry.instances.splice(service.instances)
     for (const one of surplus) one.isWanted = false
     if (wasRunning !== service.running) for (const one of entry.instances) one.isWanted = service.running

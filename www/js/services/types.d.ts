@@ -1,7 +1,7 @@
 // A service is a client that the user builds on the page: it reads its inputs, works, and writes to its outputs. It is plain
 // JSON with the same fields on every broker. `checkService` (check.js) fills in the defaults, so stored JSON may leave them out.
 //
-// A scenario of version 4 (setups/scenario.js) has Kafka's services in `services`, and the others in
+// A scenario of version 4 or 5 (setups/scenario.js) has Kafka's services in `services`, and the others in
 // `rabbitmq[].services` and `activemq[].services`. `read` turns the clients and the demo of earlier versions into services.
 // A scenario need not declare the places that its services name.
 import type { Headers } from '../queues/types.js'
@@ -17,7 +17,9 @@ export type Broker = 'kafka' | 'rabbitmq' | 'activemq'
 export interface Place {
   kind: 'topic' | 'queue' | 'exchange'
   name: string
-  /** Only for an exchange: the routing key of an output, or the binding key of an input. Absent if it is empty. */
+  /** The name that a handler uses, if a translation has given the place another. */
+  alias?: string
+  /** Only for an exchange: the routing key of an output, written like `text`, or the binding key of an input. Absent if it is empty. */
   routingKey?: string
   /** Only for an input from a headers exchange. Absent if there are none. */
   arguments?: Headers
@@ -58,7 +60,12 @@ export interface Service<Options = KafkaOptions | QueueOptions> {
   /** The chance that an attempt fails, from 0 to 1. Default: 0. */
   failureRate: number
   retry: Retry
-  /** Each gets every result, with the input's key. The input is acknowledged once all have stored it. */
+  /**
+   * The body of `HANDLER_HEAD` (model.js), which replaces `text`. Absent if there is none, and for a source. An attempt runs it,
+   * stores what it sends, takes `workMs`, and acknowledges. It runs only once the user has allowed its text (handler.js).
+   */
+  handler?: string
+  /** Without a handler, each gets every result, with the input's key. The input is acknowledged once all have stored it. */
   outputs: Place[]
   /**
    * The body that it sends, as `fill` (model.js) reads it: `{n}` is the message's number from 1, `{tea|cake}` each word in
@@ -145,34 +152,67 @@ export type Stamp = {
   traceparent?: string
   /** `SOURCE.N`: a random id for each start of a source's instance, and the message's number. Outputs keep it. */
   tabmq_id?: string
-  /** The services that it has passed, such as `shop/payment`. A service that finds itself here sends no output. */
+  /** The services that it has passed, such as `shop/payment`. See `stepOf` and `hasPassed` (messages.js). */
   tabmq_route?: string
   /** RabbitMQ: the number of the attempt, from 2. */
   tabmq_attempt?: string
 }
 
-/**
- * What clients did since the page was loaded, or since `resetCounts`. A message is completed when its work has succeeded and
- * its outputs are stored. Messages are the same if they have the same id, route and input.
- */
+/** What one service did since the page was loaded, or since `resetCounts`. */
 export interface Counts {
-  /** The messages of sources that the broker has confirmed. */
+  /** The messages of a source that the broker has confirmed. */
   sent: number
-  /** Each message counts once. */
+  /** Acknowledged after a successful attempt, without the repeats. */
   completed: number
-  /** Completions of a message that the same service had completed before. */
   repeated: number
-  /** Completed after a later message with the same source and key. */
-  reordered: number
   /** Failed attempts. */
   failed: number
   deadLettered: number
   /** Given up without a dead letter of the service. */
   dropped: number
-  /** Came back in a cycle, and were not sent on. */
-  looped: number
-  /** Completed without a check for repeats and order, since they have no id or are older than the page remembers. */
+  /** Stopped at the limit of steps or descendants. */
+  runaway: number
+}
+
+/**
+ * `sent = completed + deadLettered + lost + waiting + unchecked`, at all times. It is up to half a second old. A message stands
+ * for all that came of it, and has the first of these fates that one of its parts has: waiting, lost, deadLettered, completed.
+ */
+export interface Balance {
+  /** The confirmed messages of sources, and other messages with a `traceparent` once a service has finished with them. */
+  sent: number
+  /** A result that is stored where no service reads it is complete. A source's own message waits for a reader. */
+  completed: number
+  deadLettered: number
+  lost: number
+  waiting: number
+  /** Not followed: generated without headers, routed by headers or a plugin's exchange, or too many for the page. */
   unchecked: number
+  /** Sent messages of which a service has completed a part twice. */
+  repeated: number
+  /** Sent messages of which a service has completed a part after a later one with the same source, route and key. */
+  reordered: number
+}
+
+/** The copies that were lost at one `service` or in one `place`. A sent message can lose several. */
+export interface Loss {
+  service?: string
+  place?: Place
+  /**
+   * `discarded` and `runaway` happen at a service. The last three are found by comparing the backlog with the messages that should
+   * wait, about three seconds later, and named after the queue's limits. `removed` is a purge, a deletion, Kafka's retention, or
+   * a broker or consumer that has crashed with messages that were not stored.
+   */
+  cause: 'discarded' | 'runaway' | 'unroutable' | 'expired' | 'overflowed' | 'removed'
+  count: number
+}
+
+export interface HandlerError {
+  /** With `syntax`, messages wait for a correction. The others fail the attempt. `refused`: such as an unknown output. */
+  kind: 'syntax' | 'thrown' | 'refused' | 'endless'
+  message: string
+  /** From 1. */
+  line: number | null
 }
 
 export type State = 'starting' | 'running' | 'stopping' | 'stopped' | 'crashed' | 'failed'
@@ -191,8 +231,14 @@ export interface Status {
    * client id and AMQP's connection name. For STOMP's client id, see `clientName` (queues/jms/clients.js).
    */
   instances: { name: string; state: State }[]
-  /** Why an instance has failed or can't send, as a sentence; otherwise ''. */
+  /** Why an instance has failed or can't send, or else what is wrong with the handler, as a sentence; otherwise ''. */
   failure: string
+  /** A source that is `stopped` because it has sent its `count`. */
+  isFinished: boolean
+  /** Its messages wait until the user has seen its handler, and `allow` is called. */
+  needsConsent: boolean
+  /** The latest one. It goes away when the text changes, or after ten seconds if the last call has succeeded. */
+  handlerError: HandlerError | null
   /** The messages that it has finished with, and that it has stored, in the order of the service's lists. */
   inputs: Flow[]
   outputs: Flow[]
@@ -232,9 +278,18 @@ export interface Services {
   /** Tells of changed services and states. Figures change without it, so poll them. Returns what removes the listener. */
   onChange(listener: () => void): () => void
   status(name: string): Status | undefined
-  /** The sums of the run. `completed`, `reordered` and `unchecked` are of the services without outputs, if there are any. */
-  counts(): Counts
-  resetCounts(): void
+  counts(): Balance
+  losses(): Loss[]
+  /**
+   * Begins a new balance, without the messages that are under way. With a seed, whether an attempt fails depends only on it, the
+   * message's number and route, the service and the attempt. So the same attempts fail on each broker.
+   */
+  resetCounts(seed?: number | null): void
+  /** A handler's state, the latest change first. `forgottenKeys` have made room for others. */
+  stateOf(name: string): { rows: { key: string; json: string }[]; forgottenKeys: number }
+  clearState(name: string): Promise<void>
+  /** Lets its handler run, on any broker. Call it only after a click below the handler's text. */
+  allow(name: string): Promise<void>
 }
 
 /** For `editService(options)` (index.js), the one form. It resolves with the service, or with nothing if the user cancels. */
@@ -259,6 +314,8 @@ export interface Outgoing {
   key: Uint8Array | string | null
   value: Uint8Array | string | null
   headers?: Stamp
+  /** Replaces that of an output to an exchange. */
+  routingKey?: string
   correlationId?: string
 }
 
@@ -272,18 +329,48 @@ export interface Incoming extends Outgoing {
   giveUp(attempts: number): Promise<boolean>
 }
 
-export type Mark = [id: string, route: string, key: string]
+/** Tells a received message from others. `id` is that of the sent message which it has come of. */
+export type Mark = { id: string; route: string; key: string }
+
+/** A stored message. `index` tells it from the other results of its parent. */
+export type Copy = {
+  id: string
+  route: string
+  routingKey?: string
+  index: number
+  parent?: { route: string; input: number }
+}
+
+export type Ending = 'completed' | 'deadLettered' | 'dropped' | 'runaway'
 
 export type Report =
-  | { type: 'completed'; count: number; input: number; marks: Mark[] }
-  | { type: 'deadLettered' | 'dropped'; count: number; input: number }
-  | { type: 'stored'; count: number; output: number }
-  | { type: 'sent' | 'failed' | 'looped'; count: number }
+  | { type: Ending; count: number; input: number; marks: Mark[] }
+  | { type: 'stored'; count: number; output: number; copies: Copy[] }
+  | { type: 'sent'; count: number; ids: string[] }
+  | { type: 'failed'; count: number }
 
-export interface Adapter {
+export type Call = { id: string; key: string; text: string; input: string; outputs: string[] }
+export type Send = { output: string; value: string; key?: string; routingKey?: string }
+/** `held`: the handler can't run now. */
+export type Decision = Send[] | 'failed' | 'held'
+
+/** The subscriptions that get a message, by whether a service reads them. */
+export type Reach = { read: string[]; unread: string[]; isUnroutable: boolean }
+
+/** A broker at one moment. A subscription is what shares one copy of each message, such as a queue, or a group on a topic. */
+export interface Topology {
+  /** Null if only the broker can tell. */
+  reach(place: Place, routingKey: string): Reach | null
+  /** The most messages that it can still deliver. */
+  depthOf(subscription: string): number
+  /** What has become of a message that has left it without a service's report. */
+  endOf(subscription: string): 'completed' | 'deadLettered' | Omit<Loss, 'count'>
+  keepsRejected(subscription: string): boolean
+}
+
+export interface Adapter extends Pick<Owner, 'report' | 'decide' | 'seed'> {
   /** Resolves when the broker has stored them. */
   send(output: Place, messages: Outgoing[]): Promise<unknown>
-  report(report: Report): void
   /** Gets the error of a send, and null when one has succeeded again. */
   hindered(error: unknown): void
   /** A source has sent its `count`. */
@@ -295,6 +382,9 @@ export interface Instance {
   service: Service
   /** The user wants it to run. It may be waiting for its broker. */
   isWanted: boolean
+  readonly isFinished: boolean
+  /** The subscription of each input. */
+  readonly reads: string[]
   readonly status: State
   readonly failure: string
   /** Does nothing while it runs. Rejects if the broker refuses it. */
@@ -309,6 +399,8 @@ export interface Instance {
 /** What an instance knows of its system. */
 export interface Owner {
   vhost: string
+  seed(): number | null
+  decide(call: Call): Promise<Decision>
   report(report: Report): void
   /** Saves, and tells the listeners. */
   changed(): void

@@ -9,7 +9,7 @@
 // RabbitMQ's Play shows the virtual host of the first setup. The setups are those of queues/types.d.ts. Up to version 3, there
 // were other kinds of clients instead of services, which services/legacy.js reads.
 //
-// Services and Kafka's lists leave out default values. A link has `4.` (the version), the JSON deflated in base64url, and a
+// Services and Kafka's lists leave out default values. A link has `4.` (the version, or `5.` with handlers), the JSON deflated in base64url, and a
 // checksum of that, which versions 1 and 2 lack. It comes after `#`, so that no server sees it. A file has the JSON with
 // `format` and `version`.
 import { isLong, parseExact } from '../formats/exact-json.js'
@@ -21,7 +21,8 @@ import { BROKERS_MAX } from '../state/clusters.js'
 import { isReservedTopic } from '../state/internal-topics.js'
 import { SETUP_FILE } from '../state/visits.js'
 
-const VERSION = 4
+const VERSION = 5
+const VERSION_WITHOUT_HANDLERS = 4
 const FIRST_FILE_VERSION = 3
 /** Maximum length of the text in a link that the page makes. Chats and mail programs cut longer addresses. */
 export const TEXT_MAX = 8000
@@ -72,6 +73,13 @@ export class ScenarioError extends Error {
   }
 }
 
+/** The services of all brokers that have a handler. @param {Scenario} scenario */
+export const withHandlers = ({ services, rabbitmq, activemq }) =>
+  [services, ...[...rabbitmq, ...activemq].map((setup) => setup.services)].flat().filter(({ handler }) => handler)
+
+/** @param {Scenario} scenario */
+const versionOf = (scenario) => (withHandlers(scenario).length ? VERSION : VERSION_WITHOUT_HANDLERS)
+
 /** A scenario without Kafka's default values. @param {Scenario} scenario */
 function briefly(scenario) {
   /** @type {Record<string, any>} */
@@ -106,15 +114,15 @@ function checksum(text) {
 }
 
 /** The text of a link with this JSON. @param {string} json */
-export function seal(json) {
+export function seal(json, version = VERSION_WITHOUT_HANDLERS) {
   const packed = pack(json)
-  return `${VERSION}.${packed}${checksum(packed)}`
+  return `${version}.${packed}${checksum(packed)}`
 }
 
 /** Encodes a scenario for a link. @param {Scenario} scenario */
 export function encode(scenario) {
   const json = JSON.stringify(briefly(scenario))
-  const text = seal(json)
+  const text = seal(json, versionOf(scenario))
   if (text.length > TEXT_MAX) throw new ScenarioError('long', '', text.length)
   // A link that nobody could open is refused here.
   decode(text)
@@ -123,7 +131,7 @@ export function encode(scenario) {
 
 /** The text of a file, for a scenario of any length. @param {Scenario} scenario */
 export function fileOf(scenario) {
-  const text = `${JSON.stringify({ format: SETUP_FILE.format, version: VERSION, ...briefly(scenario) }, null, 1)}\n`
+  const text = `${JSON.stringify({ format: SETUP_FILE.format, version: versionOf(scenario), ...briefly(scenario) }, null, 1)}\n`
   parseFile(text)
   return text
 }

@@ -1,17 +1,15 @@
 // Who gets whose messages in a system, whatever its broker.
-import { deadLettersOf, groupOf, isSamePlace, retryQueueOf } from '../services/model.js'
+import { VIRTUAL, deadLettersOf, fill, groupOf, isSamePlace, retryQueueOf } from '../services/model.js'
 
 /**
  * @typedef {import('../services/types.js').Place} Place
  * @typedef {import('../services/types.js').Service} Service
  * @typedef {Pick<import('./scenario.js').Scenario, 'broker' | 'topics' | 'services' | 'rabbitmq' | 'activemq'>} Setups
- * @typedef {{ readers: Service[], isTemporary: boolean }} Subscription Its readers share one copy of each message. A
+ * @typedef {{ readers: Service[], inputs: Map<Service, Place>, isTemporary: boolean }} Subscription Its readers share one copy of each message. A
  *   temporary one exists for each instance, and only while that runs
  * @typedef {{ name: string, place: Place, subscriptions: Subscription[] }} Flow the messages that are sent to one place
  * @typedef {(kind: string, ...names: string[]) => void} Noting
  */
-
-const VIRTUAL = /^Consumer\.[^.]+\.(VirtualTopic\..+)$/
 
 /** The services of its broker; for RabbitMQ, those of the first virtual host. @param {Setups} scenario @returns {Service[]} */
 export const systemOf = (scenario) =>
@@ -43,10 +41,12 @@ export function flowsOf(scenario, note) {
       if (!feeding.length) note('unfed', service.name)
       for (const flow of feeding.length ? feeding : [flowTo(input)]) {
         const key = `${flows.indexOf(flow)} ${id}`
-        const subscription = subscriptions.get(key) ?? { readers: [], isTemporary }
+        /** @type {Subscription} */
+        const subscription = subscriptions.get(key) ?? { readers: [], inputs: new Map(), isTemporary }
         if (!subscriptions.has(key)) flow.subscriptions.push(subscription)
         subscriptions.set(key, subscription)
         if (!subscription.readers.includes(service)) subscription.readers.push(service)
+        subscription.inputs.set(service, input)
       }
     }
   return { flows, flowTo }
@@ -74,15 +74,24 @@ function amqpRouting({ rabbitmq: [setup] }, note) {
       if (!retries.includes(name) && value !== 'classic') note('lost', `${key} (${name})`)
   for (const { name, definition } of policies) note('lost', ...Object.keys(definition).map((key) => `${key} (${name})`))
 
-  /** @param {string} exchange */
+  /** True if the routing key differs from message to message. @param {Place} output */
+  const varies = (output) =>
+    fill(output.routingKey ?? '', 1) !== (output.routingKey ?? '') ||
+    setup.services.some(
+      ({ handler, outputs }) => handler?.includes('routingKey') && outputs.some((one) => isSamePlace(one, output)),
+    )
+
+  /** @param {string} exchange @param {string | null} routingKey null if it varies */
   function passes(exchange, bindingKey = '', routingKey = '') {
     const type = exchanges.find(({ name }) => name === exchange)?.type ?? /^amq\.(.+)/.exec(exchange)?.[1] ?? 'topic'
-    if (type === 'direct' || (type === 'topic' && !/[*#]/.test(bindingKey))) return bindingKey === routingKey
+    const isExact = type === 'direct' || (type === 'topic' && !/[*#]/.test(bindingKey))
+    if (isExact && routingKey !== null) return bindingKey === routingKey
     if (type !== 'fanout' && bindingKey !== '#') note('filter', exchange)
     return true
   }
 
-  return ({ kind, name, routingKey }, input) => {
+  return (output, input) => {
+    const [{ kind, name }, routingKey] = [output, varies(output) ? null : output.routingKey]
     if (kind === 'queue' || !name) return input.kind === 'queue' && input.name === (name || routingKey)
     const reached = new Set([name])
     for (const exchange of reached)

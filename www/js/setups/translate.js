@@ -2,7 +2,7 @@
 import { read } from './scenario.js'
 import { defaultsOf } from '../services/check.js'
 import { LIMITS, byteLength } from '../services/checks.js'
-import { deadLettersOf, isSource } from '../services/model.js'
+import { aliasOf, canFail, deadLettersOf, isSource } from '../services/model.js'
 import { flowsOf, systemOf } from './translate-flows.js'
 
 /**
@@ -47,9 +47,12 @@ export function translate(scenario, to) {
     outputs.set(flow, places?.output ?? dead[0])
     const isShared =
       (to !== 'kafka' && flow.subscriptions.length > 1) || (to === 'activemq' && failing.length > dead.length)
-    for (const [at, { readers }] of flow.subscriptions.entries()) {
+    for (const [at, { readers, inputs }] of flow.subscriptions.entries()) {
       const own = readers.map(copyOf)
-      for (const { inputs } of own) inputs.push(...(places ? [places.inputs[at]] : dead))
+      for (const reader of readers) {
+        const alias = aliasOf(inputs.get(reader) ?? flow.place)
+        copyOf(reader).inputs.push(...(places ? [places.inputs[at]] : dead).map((place) => ({ ...place, alias })))
+      }
       if (dead.length && isShared) note('sharedDead', ...own.map(({ name }) => name))
       if (to !== 'kafka' || own.length === 1) continue
       // A service has only one group, so groups that overlap become one.
@@ -58,7 +61,11 @@ export function translate(scenario, to) {
       note('group', ...own.map(({ name }) => name))
     }
   }
-  for (const one of services) copyOf(one).outputs = one.outputs.flatMap((place) => outputs.get(flowTo(place)) ?? [])
+  for (const one of services)
+    copyOf(one).outputs = one.outputs.flatMap((place) => {
+      const output = outputs.get(flowTo(place))
+      return output ? { ...output, alias: aliasOf(place) } : []
+    })
 
   const { topics, exchanges, queues, bindings } = target
   const setups = {
@@ -78,7 +85,7 @@ export function translate(scenario, to) {
 
 /** A service without its places. @param {Service} service @param {Broker} from @param {Broker} to @param {Noting} note */
 function carriedOver(service, from, to, note) {
-  const { name, key, failureRate, retry } = service
+  const { name, key, retry } = service
   const [usual, known] = [from, to].map((broker) => defaultsOf(broker).options)
   /** @type {Record<string, unknown>} */ const options = {}
   for (const [option, value] of Object.entries(service.options)) {
@@ -97,7 +104,8 @@ function carriedOver(service, from, to, note) {
   const rate = to === 'kafka' ? service.rate : Math.min(service.rate, QUEUE_RATE_MAX)
   if (rate < service.rate) note('rate', name)
   if (isSource(service) && key) note(`${to}Key`, name)
-  if (!isSource(service) && failureRate && retry.retries) note(to === 'rabbitmq' ? 'retryLater' : 'retryInPlace', name)
+  if (!isSource(service) && canFail(service) && retry.retries)
+    note(to === 'rabbitmq' ? 'retryLater' : 'retryInPlace', name)
   const dead = deadLettersOf(to, service)
   if (dead) note(to === 'activemq' ? 'brokersDead' : 'ownDead', dead.name)
   return { ...service, rate, options, inputs: /** @type {Place[]} */ ([]) }

@@ -31,12 +31,16 @@ export class KafkaAdapter {
   /** Handlers wait for it. @type {Promise<unknown> | null} */ #stuck = null
   #unstick = () => {}
   #rejectsNext = false
+  #seed
+  /** The calls that wait for the handler, which answers in order. @type {((decision: import('../services/types.js').Decision) => void)[]} */
+  #calls = []
 
   /**
    * @param {(options?: { requestTimeout?: number }) => import('../../sdk/index.js').Kafka} kafka
-   * @param {Service} service @param {(message: import('./types.js').FromInstance) => void} tell
+   * @param {{ service: Service, seed: number | null }} start @param {(message: import('./types.js').FromInstance) => void} tell
    */
-  constructor(kafka, service, tell) {
+  constructor(kafka, { service, seed }, tell) {
+    this.#seed = seed
     this.#service = service
     this.#kafka = kafka()
     this.#tell = tell
@@ -53,6 +57,11 @@ export class KafkaAdapter {
     )
     this.#runner = new Runner(service, {
       send: ({ name }, messages) => this.#send(name, messages),
+      seed: () => this.#seed,
+      decide: (call) => {
+        tell({ type: 'decide', call })
+        return new Promise((resolve) => this.#calls.push(resolve))
+      },
       report: (report) => tell({ type: 'report', report }),
       hindered: (error) => tell({ type: 'hindered', error: error ? plain(error) : null }),
       finished: () => tell({ type: 'finished' }),
@@ -67,7 +76,10 @@ export class KafkaAdapter {
   /** @param {import('./types.js').ToInstance} command */
   async obey(command) {
     switch (command.type) {
+      case 'decided':
+        return this.#calls.shift()?.(command.decision)
       case 'change':
+        this.#seed = command.seed
         return this.#runner.change((this.#service = command.service))
       case 'partitions':
         return this.#sizes.set(command.topic, [command.count, ...(this.#sizes.get(command.topic) ?? [])])
@@ -86,6 +98,7 @@ export class KafkaAdapter {
       case 'end':
         // The page closes the connections, so the consumer sends no LeaveGroup.
         clearInterval(this.#timer)
+        for (const answer of this.#calls.splice(0)) answer('held')
         this.#unstick()
         await Promise.allSettled([this.#runner.end(), this.#producer.disconnect({ force: true })])
     }

@@ -6,6 +6,7 @@ import { isActive, isLight, isSource } from '../services/model.js'
 import { mark } from '../state/lag.js'
 import { memberSpec } from './specs.js'
 import { joinThread } from './threads.js'
+import { readsOf } from './topology.js'
 
 /**
  * @typedef {import('./types.js').KafkaService} Service
@@ -44,6 +45,7 @@ export class KafkaInstance {
   #stopped = () => {}
   /** @type {import('../services/types.js').State} */ state = 'stopped'
   isWanted = false
+  isFinished = false
   isSlow = false
   /** @type {object | null} */ error = null
   /** @type {import('./types.js').AllFigures | null} */ figures = null
@@ -71,6 +73,10 @@ export class KafkaInstance {
     return this.state
   }
 
+  get reads() {
+    return readsOf(this.service)
+  }
+
   get failure() {
     return this.error ? explain(this.error) : ''
   }
@@ -90,6 +96,7 @@ export class KafkaInstance {
     Object.assign(this, {
       error: null,
       figures: null,
+      isFinished: false,
       isSlow: false,
       memberId: '',
       assignment: {},
@@ -97,7 +104,7 @@ export class KafkaInstance {
       out: false,
       stuck: '',
     })
-    run.post({ type: 'start', name, service, port })
+    run.post({ type: 'start', name, service, port, seed: this.#owner.seed() })
     this.#tellSizes(run)
     this.#mark('start')
     this.#is('starting')
@@ -140,7 +147,7 @@ export class KafkaInstance {
     const { service } = this
     const slowed = { rate: service.rate / SLOWER, workMs: service.workMs * SLOWER || SLOW_WORK_MS }
     this.isSlow = isSlow
-    this.#run?.post({ type: 'change', service: { ...service, ...(isSlow && slowed) } })
+    this.#run?.post({ type: 'change', service: { ...service, ...(isSlow && slowed) }, seed: this.#owner.seed() })
     changes.changed()
   }
 
@@ -161,6 +168,10 @@ export class KafkaInstance {
     switch (message.type) {
       case 'receipt':
         return message.receipt.kind === 'delivered' && this.#arrive(message.receipt)
+      case 'decide':
+        return this.#owner
+          .decide(message.call)
+          .then((decision) => run === this.#run && run.post({ type: 'decided', decision }))
       case 'figures':
         this.#tellSizes(run)
         return this.#show(message.figures)
@@ -170,6 +181,7 @@ export class KafkaInstance {
         return this.end('stopped')
       case 'finished':
         this.isWanted = false
+        this.isFinished = true
         this.stop()
         return this.#owner.changed()
       case 'failed':

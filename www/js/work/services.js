@@ -6,6 +6,7 @@ import { Registry } from '../services/registry.js'
 import { keysWith } from '../state/clusters.js'
 import { isInternalTopic } from '../state/internal-topics.js'
 import { KafkaInstance, changes } from './instance.js'
+import { topologyOf } from './topology.js'
 
 /** @typedef {import('../services/types.js').Service} Service */
 
@@ -54,6 +55,11 @@ class KafkaRegistry extends Registry {
 
   async places() {
     return app.store.userTopics().map((name) => /** @type {const} */ ({ kind: 'topic', name }))
+  }
+
+  /** @param {{ list: () => Service[] }} system */
+  async topology(system) {
+    return topologyOf(system.list())
   }
 
   /** @param {Service} service */

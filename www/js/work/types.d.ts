@@ -1,7 +1,7 @@
 // The messages between an instance of a Kafka service on the page (instance.js) and its adapter in a worker (adapter.js).
 import type { Producer } from '../../sdk/index.js'
 import type { Runner } from '../services/runner.js'
-import type { KafkaOptions, Report, Service } from '../services/types.js'
+import type { Call, Decision, KafkaOptions, Report, Service } from '../services/types.js'
 import type { Receipt } from '../source/receipts.js'
 import type { Figures } from './figures.js'
 
@@ -11,14 +11,16 @@ export type AllFigures = Runner['figures'] & ReturnType<Figures['take']> & { wai
 
 /** `stop` is answered by `stopped`. `end` is the last command, and `ended` the last message. */
 export type ToInstance =
-  | { type: 'start'; name: string; service: KafkaService; port: MessagePort }
-  | { type: 'change'; service: KafkaService }
+  | { type: 'start'; name: string; service: KafkaService; port: MessagePort; seed: number | null }
+  | { type: 'change'; service: KafkaService; seed: number | null }
+  | { type: 'decided'; decision: Decision }
   | { type: 'partitions'; topic: string; count: number }
   | { type: 'reject' | 'stuck' | 'resumed' | 'stop' | 'end' }
 
 export type FromInstance =
   | { type: 'joined'; memberId: string; leads: boolean; assignment: Record<string, number[]> }
   | { type: 'receipt'; receipt: Receipt }
+  | { type: 'decide'; call: Call }
   | { type: 'report'; report: Report }
   | { type: 'figures'; figures: AllFigures }
   | { type: 'hindered' | 'failed'; error: object | null }

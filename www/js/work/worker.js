@@ -13,9 +13,13 @@ const waiting = []
 /** Commands wait for earlier starts. Two starts at once would also load the wasm module twice. @type {Promise<unknown>} */
 let turn = Promise.resolve()
 
+const flush = () => waiting.length && self.postMessage(waiting.splice(0))
+
 self.onmessage = (/** @type {MessageEvent<[number, import('./types.js').ToInstance]>} */ { data: [id, command] }) => {
   const tell = (/** @type {import('./types.js').FromInstance} */ message) => {
-    if (waiting.push([id, message]) === 1) setTimeout(() => self.postMessage(waiting.splice(0)), EVERY_MS)
+    if (waiting.push([id, message]) === 1) setTimeout(flush, EVERY_MS)
+    // The instance waits for the answer.
+    if (message.type === 'decide') flush()
   }
   const fail = (/** @type {unknown} */ error) => tell({ type: 'failed', error: plain(error) })
   async function obey() {
@@ -27,11 +31,7 @@ self.onmessage = (/** @type {MessageEvent<[number, import('./types.js').ToInstan
   async function take() {
     if (command.type !== 'start') return void obey()
     const client = await clientOf(command.port)
-    const adapter = new KafkaAdapter(
-      (options) => client.kafka({ clientId: command.name, ...options }),
-      command.service,
-      tell,
-    )
+    const adapter = new KafkaAdapter((options) => client.kafka({ clientId: command.name, ...options }), command, tell)
     adapters.set(id, adapter)
     tell({ type: 'started' })
     adapter.run().catch(fail)

@@ -16,11 +16,19 @@ export default {
   'preset.name.shop': 'Shop',
   'preset.name.images': 'Image workers',
   'preset.name.retries': 'Retries and dead letters',
+  'preset.name.saga': 'Saga with refunds',
+  'preset.name.twice': 'Charged twice',
+  'preset.name.join': 'Join orders and payments',
   'preset.name.tasks': 'Task queue',
   'preset.system.shop': 'Click payment and stop it. Orders pile up until you start it again, and none is lost.',
   'preset.system.images': 'The resizer can’t keep up. Click it, and add a second and then a third instance.',
   'preset.system.retries':
     'The mailer often fails, and gives up after three attempts. Run it on each broker to see where invoices get reordered.',
+  'preset.system.saga':
+    'Shipping refuses pianos, so the saga refunds them. Change the handler of shipping to refuse lamps too.',
+  'preset.system.twice':
+    'Kill payment and start it again, and it charges an order twice. Then add “Ignore duplicates” to its handler, and try again.',
+  'preset.system.join': 'Stop payment. Orders wait in the state of matcher until their payments arrive.',
   'preset.kafka.tasks':
     'Three workers of a share group read one partition. Kill one at work, and see who finishes its photo.',
   'preset.kafka.empty': 'Add a producer and a consumer to a new topic, or just type a message.',

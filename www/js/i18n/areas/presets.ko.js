@@ -16,11 +16,18 @@ export default {
   'preset.name.shop': '쇼핑몰',
   'preset.name.images': '이미지 워커',
   'preset.name.retries': '재시도와 데드 레터',
+  'preset.name.saga': '환불하는 사가',
+  'preset.name.twice': '이중 결제',
+  'preset.name.join': '주문과 결제 조인',
   'preset.name.tasks': '작업 큐',
   'preset.system.shop': 'payment를 눌러 중지해 보세요. 다시 시작할 때까지 주문이 쌓이지만 하나도 사라지지 않습니다.',
   'preset.system.images': 'resizer가 업로드를 따라가지 못합니다. resizer를 눌러 인스턴스를 둘, 셋으로 늘려 보세요.',
   'preset.system.retries':
     'mailer는 자주 실패하며 세 번 시도한 뒤 포기합니다. 브로커마다 실행해 어디서 청구서 순서가 바뀌는지 보세요.',
+  'preset.system.saga': 'shipping이 piano를 거절하면 사가가 환불합니다. shipping의 핸들러를 고쳐 lamp도 거절해 보세요.',
+  'preset.system.twice':
+    'payment를 강제 종료했다가 다시 시작하면 주문 하나가 두 번 결제됩니다. 핸들러에 “중복 무시”를 추가하고 다시 해 보세요.',
+  'preset.system.join': 'payment를 중지해 보세요. 결제가 도착할 때까지 주문이 matcher의 state에서 기다립니다.',
   'preset.kafka.tasks':
     '공유 그룹의 워커 셋이 파티션 하나를 함께 읽습니다. 작업 중인 워커를 강제 종료하고, 누가 그 사진을 끝내는지 보세요.',
   'preset.kafka.empty': '새 토픽에 프로듀서와 컨슈머를 추가하거나, 바로 메시지를 입력해 보세요.',

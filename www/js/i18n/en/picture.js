@@ -38,6 +38,7 @@ export default {
   'picture.state.frozen': 'frozen',
   'picture.state.stopping': 'stopping',
   'picture.state.stopped': 'stopped',
+  'picture.state.finished': 'all sent',
   'picture.state.crashed': 'killed',
   'picture.state.removed': 'removed',
   'picture.count.sent': '{count} sent',

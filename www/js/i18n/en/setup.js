@@ -25,8 +25,10 @@ export default {
   'setup.durable': 'A durable subscription needs one instance, and one input that is a topic.',
   'setup.deadCycle': '{name} would get its own dead letters back. Change its inputs, or turn off its dead letters.',
   'setup.twice': 'Two services have the name “{name}”.',
-  'service.looped':
-    '{name} got its own output back, so your services form a cycle. It does not send such messages on, and stops after {max} of them.',
+  'setup.hidden': 'It contains an invisible control character.',
+  'handler.waits': 'Its handler runs only once you have read and saved it in its settings.',
+  'handler.fails': 'Its handler failed: {reason}',
+  'handler.failsAt': 'Its handler failed in line {line}: {reason}',
   'service.rejectsAgain': '{name} was stopped, because it keeps rejecting dead letters. They may be in a cycle.',
   'service.lostInput': '{name} was removed, because its input was deleted.',
   'service.lostOutput': '{name} was stopped, because its output was deleted.',

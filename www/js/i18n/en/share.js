@@ -95,6 +95,8 @@ export default {
   'share.scenario.largeFile': 'The setup is too large: the limit is {size} for a file.',
   'share.scenario.replicas': 'Its topics have too many partitions. A cluster holds at most {max} replicas.',
   'share.heavy': 'This setup is large or busy, and may slow down your browser.',
+  'share.handlers':
+    'These services run JavaScript, which has access to this site’s data. Start them only if you trust it.',
   'share.applyStopped': 'Open it with its clients stopped',
   'share.tryAgain': 'Try again',
   'share.inMemory': 'This tab’s cluster is only in memory, and would be lost if the setup opened here.',

@@ -32,6 +32,7 @@ export default {
   'picture.state.frozen': '응답 멈춤',
   'picture.state.stopping': '중지하는 중',
   'picture.state.stopped': '중지됨',
+  'picture.state.finished': '모두 보냄',
   'picture.state.crashed': '강제 종료됨',
   'picture.state.removed': '제거됨',
   'picture.count.sent': '보냄 {count}',

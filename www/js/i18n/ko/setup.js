@@ -23,8 +23,10 @@ export default {
   'setup.durable': '지속 구독에는 인스턴스 하나와 토픽 입력 하나가 필요합니다.',
   'setup.deadCycle': '{name} 서비스가 자기 데드 레터를 다시 받게 됩니다. 입력을 바꾸거나 데드 레터를 끄세요.',
   'setup.twice': '이름이 “{name}”인 서비스가 둘입니다.',
-  'service.looped':
-    '{name} 서비스가 자기 출력을 다시 받았습니다. 서비스가 순환하고 있어 이런 메시지는 더 보내지 않으며, {max}개가 되면 중지합니다.',
+  'setup.hidden': '보이지 않는 제어 문자가 들어 있습니다.',
+  'handler.waits': '설정에서 핸들러를 읽고 저장해야 실행됩니다.',
+  'handler.fails': '핸들러가 실패했습니다: {reason}',
+  'handler.failsAt': '핸들러가 {line}번째 줄에서 실패했습니다: {reason}',
   'service.rejectsAgain': '데드 레터를 계속 거부해 {name} 서비스를 중지했습니다. 메시지가 순환하고 있을 수 있습니다.',
   'service.lostInput': '입력이 삭제되어 {name} 서비스를 제거했습니다.',
   'service.lostOutput': '출력이 삭제되어 {name} 서비스를 중지했습니다.',

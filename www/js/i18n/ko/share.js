@@ -93,6 +93,8 @@ export default {
   'share.scenario.largeFile': '구성이 너무 큽니다. 파일의 한도는 {size}입니다.',
   'share.scenario.replicas': '토픽의 파티션이 너무 많습니다. 클러스터에는 레플리카를 {max}개까지 둘 수 있습니다.',
   'share.heavy': '구성이 크거나 부하가 높아 브라우저가 느려질 수 있습니다.',
+  'share.handlers':
+    '이 서비스들은 이 사이트의 데이터에 접근할 수 있는 JavaScript를 실행합니다. 믿을 수 있을 때만 시작하세요.',
   'share.applyStopped': '클라이언트를 중지한 채로 열기',
   'share.tryAgain': '다시 시도',
   'share.inMemory': '이 탭의 클러스터는 메모리에만 있어서, 구성을 여기서 열면 사라집니다.',

@@ -151,7 +151,8 @@ function ownClients(playback) {
     const { isSlow, service, failure, figures } = instance
     const settings = failure || (service.name === app.demo.service?.name ? '' : settingsOf(service))
     const remark = isSlow && state === 'running' ? t('live.slowed') : ''
-    const client = { ...blank(topic, name, group), state: /** @type {Client['state']} */ (state), remark, settings }
+    const shown = /** @type {Client['state']} */ (instance.isFinished ? 'finished' : state)
+    const client = { ...blank(topic, name, group), state: shown, remark, settings }
     if (member) {
       const received = playback.received(member).map(({ partition, offset, label, isOwn }) => ({
         id: recordId(partition, offset),

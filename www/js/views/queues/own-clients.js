@@ -150,7 +150,7 @@ export function ownProducers(scene, clients, vhost, fields) {
   const { isElsewhere } = clients
   return clients.producers(vhost).map((instance) => {
     const { name, service, connection, serial, sent, unconfirmed, calls } = instance
-    const state = stateOf(instance)
+    const state = instance.isFinished ? 'finished' : stateOf(instance)
     const isIts = (/** @type {string | null} */ label) =>
       isElsewhere ? label?.replace(/-\w+\.\d+$/, '') === name : connection && label === connection.label
     const known =

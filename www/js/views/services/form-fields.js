@@ -37,7 +37,8 @@ function ratioOf(text) {
 export function fieldsOf(broker, before, values, role) {
   const { reads, writes } = role
   const [isSource, works] = [writes && !reads, reads && values.ack !== 'manual']
-  const fails = works && decimal(values.failureRate ?? '') > 0
+  const decides = reads && Boolean(values.handler?.trim())
+  const fails = decides || (works && decimal(values.failureRate ?? '') > 0)
   const rounded = (/** @type {number} */ value) => String(Number(value.toPrecision(7)))
   const unlimited = (/** @type {number} */ value) => ({
     shown: String(value || ''),
@@ -53,10 +54,13 @@ export function fieldsOf(broker, before, values, role) {
       number('failureRate', works, { shown: rounded(before.failureRate * 100), read: ratioOf }),
     ]),
     ...inRow('retry', 'retry', [number('retries', fails), number('delayMs', fails), check('deadLetters', fails)]),
+    ...inRow('handler', undefined, [
+      { name: 'handler', when: reads, type: 'textarea', mono: true, rows: 6, shown: before.handler ?? '' },
+    ]),
     ...inRow('message', undefined, [
       {
         name: 'text',
-        when: writes && !(isSource && Number(values.size)),
+        when: writes && !decides && !(isSource && Number(values.size)),
         width: reads ? 32 : 15,
         placeholder: defaultText(!reads),
       },

@@ -5,7 +5,7 @@ import { t } from '../../i18n/index.js'
 import { field } from '../../kit/field.js'
 import { formatHeaders, parseHeaders } from '../../queues/headers.js'
 import { readField } from './form-fields.js'
-import { KINDS } from '../../services/model.js'
+import { KINDS, aliasOf } from '../../services/model.js'
 
 /**
  * @typedef {import('../../services/types.js').Place} Place
@@ -37,10 +37,21 @@ export class PlaceRows {
   read(values) {
     return this.#used(values).map((row) => {
       const [kind, name, type] = [values[row.kind], values[row.name], this.#typeOf(row, values)]
-      const place = { kind, name: this.#known.some((one) => one.name === name) ? name : name.trim() }
+      const place = {
+        kind,
+        name: this.#known.some((one) => one.name === name) ? name : name.trim(),
+        ...(row.first?.alias !== undefined && name === row.first.name && { alias: row.first.alias }),
+      }
       if (type === 'headers') return { ...place, arguments: readField({ name: row.key, read: parseHeaders }, values) }
       return kind === 'exchange' ? { ...place, routingKey: values[row.key] } : place
     })
+  }
+
+  /** The names by which a handler knows them. @param {Values} values */
+  aliases(values) {
+    return this.#used(values).map(({ name, first }) =>
+      first?.name === values[name] ? aliasOf(first) : values[name].trim(),
+    )
   }
 
   /** The field for the place of an error, such as `.inputs[1].name`. @param {string} place @param {Values} values */

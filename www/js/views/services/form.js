@@ -9,8 +9,10 @@ import { stylesReady, useStyles } from '../../kit/styles.js'
 import { actionOf } from '../../work/specs.js'
 import { checkService, defaultText, defaultsOf } from '../../services/check.js'
 import { SetupError } from '../../services/checks.js'
+import { allowHandlers } from '../../services/handler.js'
 import { plainWarning } from '../schemas/plain-warning.js'
 import { fieldView, fieldsOf, readField } from './form-fields.js'
+import { handlerView } from './form-handler.js'
 import { PlaceRows } from './form-places.js'
 import { deadLettersOf } from '../../services/model.js'
 
@@ -109,6 +111,16 @@ export async function openServiceForm({ broker, service: draft = {}, submit, fie
         ${topics.map(({ name }) => plainWarning(name, { value: true }))}
         ${shown.some(({ name }) => name === 'text') ? html`<p class="hint">${t(inputs.hasAny(values) ? 'service.resultHint' : 'service.textHint', { n: '{n}', body: '{body}', words: '{tea|cake}' })}</p>` : ''}
       </div>
+      ${
+        has('handler')
+          ? handlerView(form, row('handler'), {
+              inputs: inputs.aliases(values),
+              outputs: outputs.aliases(values),
+              isOpen: Boolean(before.handler),
+              status: isNew || values.handler !== before.handler ? undefined : system?.status(before.name),
+            })
+          : ''
+      }
       <details class="service-part" data-more="options" ?hidden=${!has('reading') && !has('sending')}>
         <summary>${t('service.options')}</summary>
         ${row('reading')} ${row('sending')} ${isNew ? '' : html`<p class="hint">${t('service.restartHint')}</p>`}
@@ -118,6 +130,7 @@ export async function openServiceForm({ broker, service: draft = {}, submit, fie
   /** @param {Values} values */
   async function work(values) {
     const service = serviceOf(values)
+    allowHandlers([service])
     if (submit) await submit(service)
     return !system || (await store(system, service, isNew ? null : before.name)) ? service : undefined
   }
@@ -160,6 +173,7 @@ async function store(system, service, oldName) {
   app.store.pause(false)
   if (oldName === null || name === oldName) return system.put(service)
   await system.put({ ...service, running: false })
+  system.entries.get(name)?.handler.reset([...(system.entries.get(oldName)?.handler.state ?? [])])
   await system.remove(oldName)
   return !service.running || system.start(name)
 }

@@ -7,15 +7,19 @@ import { openDialog } from '../../kit/dialog.js'
 import { Job } from '../../kit/job.js'
 import { clipped } from '../../kit/parts.js'
 import { route } from '../../kit/router.js'
+import { useStyles } from '../../kit/styles.js'
 import { toast } from '../../kit/toasts.js'
 import { chooseBroker, pathOf } from '../../shell/broker.js'
 import { FIRST, addressOf, destroy, isInIndexedDb, remember } from '../../state/clusters.js'
 import { SETUP_FILE, VISITS_MAX, noteVisit, visitOf, visits } from '../../state/visits.js'
 import { layersIn, layersQuery } from '../picture/layers.js'
 import { isHeavy, withClientsStopped } from './load.js'
-import { decode, parseFile } from '../../setups/scenario.js'
+import { allowHandlers } from '../../services/handler.js'
+import { decode, parseFile, withHandlers } from '../../setups/scenario.js'
 import { putOn, steps } from './stage.js'
 import { inWords, summary } from './words.js'
+
+useStyles('./panels.css', import.meta.url)
 
 /** @typedef {import('../../setups/scenario.js').Scenario} Scenario */
 
@@ -121,7 +125,8 @@ function show(title, body) {
 /** @param {Scenario} scenario @param {string[]} unknown the places of what this page does not know */
 function build(scenario, unknown) {
   const job = new Job({ requestUpdate: () => own.update() })
-  const asksFirst = isHeavy(scenario)
+  const coded = withHandlers(scenario)
+  const asksFirst = isHeavy(scenario) || coded.length > 0
   let hasStarted = !asksFirst
   let isRefused = false
   chooseBroker(scenario.broker)
@@ -130,6 +135,7 @@ function build(scenario, unknown) {
   /** @param {Scenario} chosen */
   const start = async (chosen) => {
     hasStarted = true
+    if (chosen === scenario) allowHandlers(coded)
     if (!(await run(chosen, job, (error) => (isRefused = isPermanent(error))))) return
     await viewLoaded
     own.close(addressOfShown(scenario))
@@ -139,7 +145,15 @@ function build(scenario, unknown) {
   const button = (name, label, chosen, look = '') =>
     html`<button type="button" class=${look} data-do=${name} @click=${() => start(chosen)}>${label}</button>`
   const choices = () =>
-    html`${asksFirst ? html`<p data-heavy>${t('share.heavy')}</p>` : ''}
+    html`${isHeavy(scenario) ? html`<p data-heavy>${t('share.heavy')}</p>` : ''}
+      ${coded.length ? html`<p>${t('share.handlers')}</p>` : ''}
+      ${coded.map(
+        ({ name, handler }) =>
+          html`<figure class="shared-handler">
+            <figcaption><bdi>${name}</bdi></figcaption>
+            <pre>${handler}</pre>
+          </figure>`,
+      )}
       <div class="row">
         ${asksFirst ? button('apply-stopped', t('share.applyStopped'), withClientsStopped(scenario), 'primary') : ''}
         ${button('apply', t(hasStarted && !asksFirst ? 'share.tryAgain' : 'share.apply'), scenario)}

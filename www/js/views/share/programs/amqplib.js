@@ -1,7 +1,7 @@
 // The setup of one virtual host as a program for amqplib.
-import { deadLettersOf, placesOf, retryQueueOf } from '../../../services/model.js'
+import { canFail, deadLettersOf, fill, placesOf, retryQueueOf } from '../../../services/model.js'
 import { EXPECT_REPLY, IMPORTS, LOG, Services, addQueueServices, forEach, replyText, work } from './services.js'
-import { block, literal, literals, object, objectIfAny, program, unlessEmpty, wrapped } from './source.js'
+import { block, filledIn, literal, literals, object, objectIfAny, program, unlessEmpty, wrapped } from './source.js'
 
 /**
  * @typedef {import('../../../queues/types.js').RabbitSetup} Setup
@@ -89,7 +89,7 @@ function declarations({ exchanges, queues, bindings }) {
 
 /** @param {Service} service @param {Services} all */
 function consumer(service, all) {
-  const { inputs, outputs, failureRate, retry, options } = service
+  const { inputs, outputs, retry, options } = service
   const ack = options.ack !== 'auto' && 'channel.ack(message)'
   const dead = deadLettersOf('rabbitmq', service)
   /** @param {string} queue @param {string} attempt @param {string} expiration */
@@ -106,11 +106,12 @@ function consumer(service, all) {
   ]
   const isAnswering = options.reply !== null
   const read = [
-    (outputs.length || failureRate) && 'headers = {}',
+    (outputs.length || canFail(service)) && 'headers = {}',
     (outputs.length || isAnswering) && 'correlationId',
   ].filter(Boolean)
-  /** @param {string} queue @param {Parameters<typeof work>[2]} [how] */
-  const consume = (queue, how) =>
+  const decision = all.decision(service, 'place', "headers['tabmq_key']")
+  /** @param {string} queue @param {string} place the name of the input @param {Parameters<typeof work>[2]} [how] */
+  const consume = (queue, place, how) =>
     block(
       `await channel.consume(${queue}, inTurn(async (message) => {`,
       [
@@ -118,8 +119,9 @@ function consumer(service, all) {
         read.length && `const { ${read.join(', ')} } = message.properties`,
         'const body = message.content.toString()',
         "log(name, 'received', body)",
-        work(service, giveUp, how),
-        all.results(service, { key: "headers['tabmq_key']", correlationId: 'correlationId' }, sender(service)),
+        decision && inputs.length > 1 && `const place = ${place}`,
+        work(service, giveUp, { ...how, decision }),
+        all.results(service, { key: "headers['tabmq_key']", correlationId: 'correlationId' }, sender),
         options.reply !== null && [
           'const caller = message.properties.replyTo',
           `if (caller) await publish(channel, '', caller, ${replyText(options.reply)}, { correlationId })`,
@@ -134,7 +136,7 @@ function consumer(service, all) {
     options.prefetch &&
       ack &&
       `await channel.prefetch(${options.prefetch}) // The most unacked messages that it holds.`,
-    forEach('queue', queues, (queue) => consume(queue, retry.retries ? { retryLater: retryLater(queue) } : {})),
+    forEach('queue', queues, (queue) => consume(queue, queue, retry.retries ? { retryLater: retryLater(queue) } : {})),
     queues.length < inputs.length && [
       '// A temporary queue: the broker names it, and deletes it when the connection closes.',
       "const { queue } = await channel.assertQueue('', { exclusive: true, durable: false })",
@@ -142,7 +144,7 @@ function consumer(service, all) {
         const given = [literal(one.name), literal(one.routingKey ?? ''), unlessEmpty(one.arguments ?? {})]
         return `await channel.bindQueue(queue, ${given.filter(Boolean).join(', ')})`
       }),
-      consume('queue'),
+      consume('queue', 'message.fields.exchange'),
     ],
   ]
 }
@@ -163,7 +165,7 @@ const start = ({ awaitsReply }) => [
 /** @param {Service} service @returns {import('./services.js').Send} */
 const sender =
   ({ outputs, options }) =>
-  ({ text, key, headers, correlationId = '' }) => {
+  ({ text, key, headers, correlationId = '', routingKey: chosen }) => {
     const { persistent, awaitsReply, replyTo } = options
     const id = options.correlationId ? literal(options.correlationId) : correlationId
     const properties = object({
@@ -173,7 +175,10 @@ const sender =
       correlationId: awaitsReply ? `expectReply(${id})` : id,
     })
     return outputs.map(({ kind, name, routingKey = '' }) => {
-      const address = kind === 'queue' ? ['', name] : [name, routingKey]
-      return wrapped(`await publish(channel, ${address.map(literal).join(', ')}, ${text},`, `${properties})`)
+      // The messages that are sent only once have no number.
+      const usual = headers && fill(routingKey, 1) !== routingKey ? filledIn(routingKey) : literal(routingKey)
+      const address =
+        kind === 'queue' ? ["''", literal(name)] : [literal(name), chosen ? `${chosen} ?? ${usual}` : usual]
+      return wrapped(`await publish(channel, ${address.join(', ')}, ${text},`, `${properties})`)
     })
   }

@@ -1,5 +1,5 @@
 // Kafka's topics and services as a program for kafkajs.
-import { deadLettersOf, groupOf, isSource, placesOf } from '../../../services/model.js'
+import { canFail, deadLettersOf, groupOf, isSource, placesOf } from '../../../services/model.js'
 import { IMPORTS, LOG, Services, counter, keyOf, work } from './services.js'
 import { block, filledIn, literal, object, objectIfAny, program, wrapped } from './source.js'
 
@@ -110,7 +110,7 @@ function consumer(service, all) {
   const { inputs, outputs, options } = service
   const { kind, commit, commitInterval, fromBeginning } = options
   const dead = deadLettersOf('kafka', service)
-  const waits = service.workMs > 0 || service.failureRate > 0
+  const waits = service.workMs > 0 || canFail(service)
   if (waits) all.helpers.add(WAIT)
   // kafkajs sends no heartbeat while it waits for records, either.
   const often = String(Math.min(1000, Math.ceil(options.sessionTimeout / 4)))
@@ -134,13 +134,14 @@ function consumer(service, all) {
     `await consumer.subscribe({ topics: ${literal(inputs.map(({ name }) => name))}, fromBeginning: ${fromBeginning} })`,
     counter(service),
     block(`const eachMessage = async ({ topic, partition, message${waits ? ', heartbeat' : ''} }) => {`, [
-      sends ? 'const { key, value, headers } = message' : 'const { value } = message',
+      sends || service.handler ? 'const { key, value, headers } = message' : 'const { value } = message',
       "const body = String(value ?? '')",
       "log(name, 'received', body, 'from', topic, 'partition', partition)",
       work(service, [dead && sendTo([dead], options, '[{ key, value, headers }]'), ack], {
         wait: (ms) => `wait(${ms}, heartbeat)`,
+        decision: all.decision(service, 'topic', 'key'),
       }),
-      all.results(service, { key: 'key', ...(service.text === '{body}' && { text: 'value' }) }, sender(service)),
+      all.results(service, { key: 'key', ...(service.text === '{body}' && { text: 'value' }) }, sender),
       ack,
     ]),
     `await consumer.run({ ${commit === 'auto' ? `autoCommitInterval: ${commitInterval}` : 'autoCommit: false'}, eachMessage })`,

@@ -1,6 +1,7 @@
 // The parts of a program that are the same on every broker. They follow services/runner.js.
 import { repeating } from '../../../services/legacy.js'
-import { deadLettersOf, fill, isSource } from '../../../services/model.js'
+import { stepOf } from '../../../services/messages.js'
+import { HANDLER_HEAD, RUNAWAY, aliasOf, canFail, deadLettersOf, fill, isSource } from '../../../services/model.js'
 import { flowsOf, systemOf } from '../../../setups/translate-flows.js'
 import { block, filledIn, literal, object } from './source.js'
 
@@ -9,8 +10,8 @@ import { block, filledIn, literal, object } from './source.js'
  * @typedef {import('../../../queues/types.js').QueueService} QueueService
  * @typedef {import('../../../setups/translate-flows.js').Setups} Setups
  * @typedef {import('./source.js').Lines} Lines
- * @typedef {{ text: string, key?: string, headers?: Record<string, string | false>, correlationId?: string }} Message
- *   as expressions
+ * @typedef {{ text: string, key?: string, headers?: Record<string, string | false>, correlationId?: string,
+ *   routingKey?: string }} Message as expressions
  * @typedef {(message: Message) => Lines} Send the lines that send a message to all outputs
  */
 
@@ -46,16 +47,44 @@ const ONE_AT_A_TIME = [
   '}',
 ]
 
+const DECIDE = [
+  '// Runs a handler. Returns what it sends, or null if it throws. Its state is in memory, and ends with this program.',
+  'function decide({ handle, state, outputs }, input, text, key, headers) {',
+  '  const sends = []',
+  '  function send(output, body = text, options = {}) {',
+  "    if (!outputs.includes(output)) throw new Error('The service has no output ' + output)",
+  "    const own = String((options.key === undefined ? key : options.key) ?? '') || undefined",
+  "    const routingKey = options.routingKey === undefined ? undefined : String(options.routingKey ?? '')",
+  "    sends.push({ output, text: typeof body === 'string' ? body : JSON.stringify(body), key: own, routingKey })",
+  '  }',
+  "  const message = { id: String(headers.traceparent).split('-')[1] ?? '', key: String(key ?? ''), text, json: null }",
+  '  try {',
+  '    message.json = JSON.parse(text)',
+  '  } catch {}',
+  '  try {',
+  '    handle(message, input, state, send)',
+  '    return sends',
+  '  } catch (error) {',
+  '    console.error(String(error))',
+  '    return null',
+  '  }',
+  '}',
+]
+
 /** Each service is a function of the program, which its last lines call once for each instance. */
 export class Services {
   /** @type {Set<string>} */ #names = new Set()
   /** @type {Lines} */ #functions = []
   /** @type {Record<'readers' | 'sources', string[]>} */ #calls = { readers: [], sources: [] }
+  /** @type {Lines} */ #handlers = []
   /** @type {Set<Lines>} */ helpers = new Set()
 
   /** @param {Setups} setups */
   constructor(setups) {
-    this.isTraced = systemOf(setups).some(({ inputs, outputs }) => inputs.length && outputs.length)
+    this.isTraced = systemOf(setups).some(
+      ({ inputs, outputs, handler }) => handler || (inputs.length && outputs.length),
+    )
+    this.hasHandlers = systemOf(setups).some(({ handler }) => handler)
     this.mayLoop = mayLoop(setups)
     // Each later join would rebalance a group. A queue's consumers start in order, which decides their turns.
     this.startTogether = setups.broker === 'kafka'
@@ -68,7 +97,7 @@ export class Services {
       '// The consumers start first, so that they miss no message.',
       this.startTogether ? block('await Promise.all([', readers, '])') : readers,
     ]
-    return [...this.#functions, [readers.length && first, sources], ...this.helpers]
+    return [...this.#handlers, ...this.#functions, [readers.length && first, sources], ...this.helpers]
   }
 
   /** @param {Partial<Service> & { name: string }} service @param {string} comment @param {Lines} body */
@@ -89,6 +118,27 @@ export class Services {
     }
   }
 
+  /**
+   * Declares a service's handler, and returns the expression that runs it on `body` and `headers`; '' if it has none.
+   * @param {Service} service @param {string} place an expression for the name of the input @param {string} key an expression
+   */
+  decision({ name, handler, inputs, outputs }, place, key) {
+    if (!handler) return ''
+    const own = `handler${this.#handlers.length + 1}`
+    this.helpers.add(DECIDE)
+    this.#handlers.push([
+      `// The handler of ${literal(name)}. Its instances share the state.`,
+      `const ${own} = { outputs: ${literal(outputs.map(aliasOf))}, state: Object.create(null) }`,
+      `${own}.handle = ${HANDLER_HEAD}`,
+      // An indent would change a string of several lines.
+      handler,
+      '}',
+    ])
+    const aliases = literal(inputs.map((one) => [one.name, aliasOf(one)]))
+    const input = inputs.length > 1 ? `new Map(${aliases}).get(${place})` : literal(aliasOf(inputs[0]))
+    return `decide(${own}, ${input}, body, ${key}, headers)`
+  }
+
   /** @param {number} perSecond @param {number} count @param {Lines} lines */
   repeat(perSecond, count, lines, variable = 'n') {
     this.helpers.add(REPEAT)
@@ -106,26 +156,52 @@ export class Services {
     ])
   }
 
-  /** Sends what a service makes of `body` and `headers`. @param {Service} service @param {Partial<Message>} kept @param {Send} send */
-  results(service, kept, send) {
-    if (!service.outputs.length) return []
-    const step = literal(service.name.replace(/[%/]/g, encodeURIComponent))
+  /**
+   * Sends what a service makes of `body` and `headers`, or the `sends` of its handler.
+   * @template {Service} One @param {One} service @param {Partial<Message>} kept @param {(service: One) => Send} sender
+   */
+  results(service, kept, sender) {
+    const { handler, outputs, workMs } = service
+    const step = literal(stepOf(service))
     const headers = {
       traceparent: 'trace(headers.traceparent)',
       tabmq_route: this.mayLoop && `[...route, ${step}].join('/')`,
     }
-    const lines = [
-      counter(service) && 'n++',
-      `const text = ${filledIn(service.text, { body: 'body' })}`,
-      send({ text: 'text', headers, ...kept }),
-      "log(name, 'sent', text)",
-    ]
-    if (!this.mayLoop) return lines
-    return [
-      '// A message that has come back in a cycle is not sent on.',
+    const chosen = { ...kept, text: 'text', key: 'key', routingKey: 'routingKey', headers }
+    const lines = handler
+      ? block('for (const { output, text, key, routingKey } of sends) {', [
+          outputs.map((one, at) => {
+            // Outputs to one exchange differ only in their routing keys.
+            const isTwin = outputs.findIndex(({ name }) => name === one.name) < at
+            const test = `output === ${literal(aliasOf(one))}${isTwin ? ' && routingKey === undefined' : ''}`
+            return block(`if (${test}) {`, sender({ ...service, outputs: [one] })(chosen))
+          }),
+          "log(name, 'sent', text, 'to', output)",
+        ])
+      : [
+          `const text = ${filledIn(service.text, { body: 'body' })}`,
+          sender(service)({ text: 'text', headers, ...kept }),
+          "log(name, 'sent', text)",
+        ]
+    const counted = [counter(service) && 'n++', lines]
+    const isShort = `route.length < ${RUNAWAY.steps}`
+    const isNew = `route.lastIndexOf(${step}) <= route.findLastIndex((step) => step.endsWith('*'))`
+    const guarded = [
+      this.hasHandlers
+        ? '// The route ends a loop after too many steps, and at once if no handler (*) has chosen it.'
+        : '// A message that has come back in a cycle is not sent on.',
       "const route = headers.tabmq_route?.toString().split('/') ?? []",
-      block(`if (!route.includes(${step})) {`, lines),
+      block(
+        `if (${handler ? isShort : this.hasHandlers ? `${isShort} && ${isNew}` : `!route.includes(${step})`}) {`,
+        counted,
+      ),
     ]
+    return [outputs.length && (this.mayLoop ? guarded : counted), handler && workMs && this.#work(workMs)]
+  }
+
+  /** @param {number} ms */
+  #work(ms) {
+    return `await ${this.startTogether ? `wait(${rounded(ms)}, heartbeat)` : `sleep(${rounded(ms)})`} // The work.`
   }
 }
 
@@ -134,7 +210,11 @@ const rounded = (value) => String(Number(value.toPrecision(6)))
 
 /** Declares `n` if a service numbers its results. @param {Service} service */
 export const counter = ({ text, outputs }) =>
-  outputs.length > 0 && (text.includes('|') || fill(text, 1) !== text) && 'let n = 0'
+  outputs.length > 0 &&
+  [text, ...outputs.map(({ routingKey = '' }) => routingKey)].some(
+    (one) => one.includes('|') || fill(one, 1) !== one,
+  ) &&
+  'let n = 0'
 
 /** Declares `key`, if a source has one. @param {Service} service */
 export function keyOf({ key, keys, options }) {
@@ -150,24 +230,25 @@ export function keyOf({ key, keys, options }) {
 /**
  * The work on `body`. The lines after these run only if it succeeds.
  * @param {Service} service @param {Lines} giveUp
- * @param {{ wait?: (ms: string) => string, retryLater?: Lines }} [how] retryLater: replaces the retry in place
+ * @param {{ wait?: (ms: string) => string, retryLater?: Lines, decision?: string }} [how] retryLater: replaces the retry in
+ *   place; decision: runs its handler, whose work time comes after its results
  */
-export function work(
-  { workMs, failureRate, retry, options },
-  giveUp,
-  { wait = (ms) => `sleep(${ms})`, retryLater } = {},
-) {
-  if ('ack' in options && options.ack === 'manual') return []
-  const attempt = workMs && `await ${wait(rounded(workMs))} // The work.`
-  if (!failureRate) return [attempt]
-  const fails = `Math.random() < ${failureRate}`
+export function work(service, giveUp, { wait = (ms) => `sleep(${ms})`, retryLater, decision } = {}) {
+  const { workMs, failureRate, retry, options } = service
+  if ('ack' in options && options.ack === 'manual' && !decision) return []
+  const attempt = workMs && !decision && `await ${wait(rounded(workMs))} // The work.`
+  if (!canFail(service)) return [attempt]
+  const fails = [failureRate && `Math.random() < ${failureRate}`, decision && `!(sends = ${decision})`]
+    .filter(Boolean)
+    .join(' || ')
   const failed = [
     "log(name, 'failed attempt', attempt, 'of', body)",
     block(`if (attempt > ${retry.retries}) {`, [giveUp, "return log(name, 'gave up', body)"]),
   ]
   return [
     attempt,
-    '// An attempt fails at random.',
+    decision && 'let sends',
+    failureRate && '// An attempt fails at random.',
     retryLater
       ? block(`if (${fails}) {`, ['const attempt = Number(headers.tabmq_attempt) || 1', failed, retryLater, 'return'])
       : block(`for (let attempt = 1; ${fails}; attempt++) {`, [

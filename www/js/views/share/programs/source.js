@@ -1,4 +1,4 @@
-// What the three kinds of programs share. A user's text only ever becomes a string literal.
+// What the three kinds of programs share. A user's text only ever becomes a string literal, except for a handler.
 import { js } from '../../../commands/quoting.js'
 import { isLong } from '../../../formats/exact-json.js'
 

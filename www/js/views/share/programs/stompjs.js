@@ -90,14 +90,12 @@ function consumer(service, all) {
     block(
       'const handle = inTurn(async (message) => {',
       [
-        `const { ${service.outputs.length || reply !== null ? 'body, headers' : 'body'} } = message`,
+        `const { ${service.outputs.length || service.handler || reply !== null ? 'body, headers' : 'body'} } = message`,
         "log(name, 'received', body)",
-        work(service, [giveUp]),
-        all.results(
-          service,
-          { key: "headers['JMSXGroupID']", correlationId: "headers['correlation-id']" },
-          sender(service),
-        ),
+        work(service, [giveUp], {
+          decision: all.decision(service, "headers.destination.replace(/^\\/\\w+\\//, '')", "headers['JMSXGroupID']"),
+        }),
+        all.results(service, { key: "headers['JMSXGroupID']", correlationId: "headers['correlation-id']" }, sender),
         reply !== null && [
           "const { 'reply-to': caller, 'correlation-id': id } = headers",
           `if (caller) await send(client, caller, ${replyText(reply)}, { 'correlation-id': id })`,

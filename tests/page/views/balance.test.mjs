@@ -1,0 +1,224 @@
+// Random systems with branches and loops run while services and brokers crash. The balance must agree with what their topics and
+// queues hold in the end.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setLanguage } from '../../../www/js/i18n/index.js'
+import { read } from '../../../www/js/setups/scenario.js'
+import { systemOf } from '../../../www/js/setups/translate-flows.js'
+import { translate } from '../../../www/js/setups/translate.js'
+import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { becomes, openPage } from '../../support/page.mjs'
+import { withOneBroker } from '../one-broker.mjs'
+import { services } from '../services.mjs'
+import { api } from './queue-tools.mjs'
+
+await setLanguage('en')
+
+const BROKERS = /** @type {const} */ (['kafka', 'rabbitmq', 'activemq'])
+const COUNT = 60
+const STEPS = 4
+const LONG = { timeoutMs: 90_000 }
+
+/**
+ * Each step sends a message on to later steps, back to an earlier one, or to `end`, or it fails. A body lists its steps.
+ * @param {(below: number) => number} random @param {string} prefix of all names
+ */
+function randomSystem(random, prefix) {
+  const steps = Array.from({ length: STEPS }, (_, at) => {
+    const later = () => (at + 1 + random(2) < STEPS ? `${prefix}${at + 1}` : `${prefix}end`)
+    const rule = {
+      next: Array.from({ length: 3 }, () => Array.from({ length: 1 + random(2) }, later)),
+      back: `${prefix}${random(at + 1)}`,
+      loops: 2 + random(4),
+      fails: 7 + random(12),
+      keeps: at !== 1,
+    }
+    const handler = `const { n, path } = message.json
+      if (n % ${rule.fails} === 0) throw new Error('refused')
+      const loops = n % ${rule.loops} === 0 && path.length < 4
+      const next = loops ? ['${rule.back}'] : ${JSON.stringify(rule.next)}[n % 3]
+      next.forEach((output, branch) => send(output, { n, path: [...path, '${at}.' + branch] }))`
+    const service = {
+      name: `${prefix}step${at}`,
+      inputs: [{ name: `${prefix}${at}` }],
+      outputs: [...new Set([...rule.next.flat(), rule.back])].map((name) => ({ name })),
+      ...{ handler, workMs: 3, instances: 1 + random(2), retry: { retries: 1, delayMs: 20, deadLetters: rule.keeps } },
+    }
+    return { rule, service }
+  })
+  /** What should come of a message: its bodies at the end, `dead` or `lost`. @returns {string[]} */
+  function leaves(n, place = `${prefix}0`, path = []) {
+    if (place === `${prefix}end`) return [JSON.stringify({ n, path })]
+    const at = Number(place.at(-1))
+    const { next, back, loops, fails, keeps } = steps[at].rule
+    if (n % fails === 0) return [keeps ? `dead ${JSON.stringify({ n, path })}` : 'lost']
+    const outputs = n % loops === 0 && path.length < 4 ? [back] : next[n % 3]
+    return outputs.flatMap((output, branch) => leaves(n, output, [...path, `${at}.${branch}`]))
+  }
+  return { steps: steps.map(({ service }) => service), leaves }
+}
+
+/** The bodies in a topic or queue, read without the page's services. */
+async function bodiesIn(page, broker, name) {
+  if (broker !== 'kafka') {
+    const [vhost, get] = [
+      broker === 'rabbitmq' ? 'play' : '%2F',
+      { count: 5000, ackmode: 'ack_requeue_true', encoding: 'auto' },
+    ]
+    return (await api(page, 'POST', `queues/${vhost}/${name}/get`, get)).map(({ payload }) => payload)
+  }
+  return page.evaluate(async (topic) => {
+    const { admin, kafka } = globalThis.tabmq
+    const count = (await admin.fetchTopicOffsets(topic)).reduce((sum, { high }) => sum + Number(high), 0)
+    const [bodies, consumer] = [[], kafka.consumer({ topic, from: 'earliest' })]
+    if (count)
+      await new Promise((resolve) =>
+        consumer.run({
+          eachMessage: async ({ message }) => bodies.push(String(message.value)) === count && resolve(null),
+        }),
+      )
+    await consumer.disconnect()
+    return bodies
+  }, name)
+}
+
+test('the balance gives each message one fate', { timeout: 280_000 }, async (t) => {
+  let seed = Number(process.env.SEED ?? 11)
+  const random = (below) => (seed = (seed * 48_271) % 2_147_483_647) % below
+  const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
+  const everywhere = (act) => Promise.all(BROKERS.map((broker) => act(services(page, broker), broker)))
+  const put = async (broker, all) => {
+    const system = services(page, broker)
+    const translated = systemOf(translate(read({ brokers: 1, services: all }).scenario, broker).scenario)
+    for (const service of translated) {
+      await system.put({ ...service, running: service.inputs.length > 0 })
+      await system.allow(service.name)
+    }
+  }
+  const fates = async (system) => {
+    const { sent, completed, deadLettered, lost, waiting, unchecked } = await system.counts()
+    assert.equal(sent, completed + deadLettered + lost + waiting + unchecked)
+    return { completed, deadLettered, lost, waiting, unchecked }
+  }
+  const clear = (seed) =>
+    everywhere(async (system) => {
+      for (const { name } of await system.list()) await system.remove(name)
+      await system.resetCounts(seed)
+    })
+  const none = { completed: 0, deadLettered: 0, lost: 0, waiting: 0, unchecked: 0 }
+
+  await t.test('in random systems, while services and brokers crash', async (t) => {
+    const systems = Object.fromEntries(BROKERS.map((broker) => [broker, randomSystem(random, broker)]))
+    await everywhere(async (system, broker) => {
+      const source = {
+        name: 'source',
+        outputs: [{ name: `${broker}0` }],
+        rate: 200,
+        count: COUNT,
+        text: '{"n":{n},"path":[]}',
+      }
+      await put(broker, [...systems[broker].steps.map((one) => ({ ...one, workMs: 100 })), source])
+      await system.start('source')
+      await becomes(async () => (await system.counts()).sent, COUNT)
+    })
+    const crashService = () =>
+      everywhere(async (system, broker) => {
+        const name = `${broker}step${random(2)}`
+        await system.crash(name)
+        await system.start(name)
+      })
+    const faults = [
+      crashService,
+      crashService,
+      () => page.evaluate(() => globalThis.tabmq.source.kill(1).then(() => globalThis.tabmq.source.start(1))),
+      () =>
+        page.evaluate(async (path) => {
+          const { server } = await import(path)
+          await server.queues.kill()
+          await server.start()
+        }, '/js/queues/server.js'),
+    ]
+    const handled = async () => (await services(page, 'activemq').status('activemqstep0')).inputs[0].total
+    while (faults.length) {
+      await faults.splice(random(faults.length), 1)[0]()
+      const before = await handled()
+      await until('work goes on', async () => (await handled()) > before || before >= COUNT, LONG)
+    }
+    await everywhere(async (system, broker) => {
+      const { steps, leaves } = systems[broker]
+      for (const { name } of steps) await system.put({ ...(await system.get(name)), workMs: 0 })
+      await until(`${broker} has finished`, async () => (await fates(system)).waiting === 0, LONG)
+      // At this moment, all that should come of each message must be stored.
+      const deadPlaces = steps.filter(({ retry }) => retry.deadLetters).map(({ name }) => `${name}.dlq`)
+      const stored = new Set(await bodiesIn(page, broker, `${broker}end`))
+      for (const name of broker === 'activemq' ? ['ActiveMQ.DLQ'] : deadPlaces)
+        for (const body of await bodiesIn(page, broker, name)) stored.add(`dead ${body}`)
+      const expected = { ...none }
+      for (let n = 1; n <= COUNT; n++) {
+        const all = leaves(n)
+        for (const leaf of all) assert.ok(leaf === 'lost' || stored.has(leaf), `${broker} lacks ${leaf}`)
+        expected[
+          all.includes('lost') ? 'lost' : all.some((one) => one.startsWith('dead')) ? 'deadLettered' : 'completed'
+        ]++
+      }
+      await becomes(() => fates(system), expected)
+      const { reordered, repeated } = await system.counts()
+      assert.equal(reordered, 0, 'no message has a key')
+      const losses = (await system.losses()).map(({ service, cause }) => `${service} ${cause}`)
+      assert.deepEqual(losses, expected.lost ? [`${broker}step1 discarded`] : [])
+      t.diagnostic(`${broker}: ${JSON.stringify({ ...expected, repeated })}`)
+    })
+  })
+
+  await t.test('with a seed, the same attempts fail on each broker', async () => {
+    await clear(5)
+    const dead = await everywhere(async (system, broker) => {
+      const [a, b, c] = [...'abc'].map((name) => [{ name: `seeded-${broker}-${name}` }])
+      await put(broker, [
+        { name: 'source', outputs: a, count: COUNT, rate: 500 },
+        { name: 'flaky', inputs: a, outputs: b, failureRate: 0.5, retry: { retries: 1, delayMs: 1 } },
+        { name: 'next', inputs: b, outputs: c },
+      ])
+      await system.start('source')
+      await until(
+        'all have ended',
+        async () => {
+          const { completed, deadLettered } = await fates(system)
+          return completed + deadLettered === COUNT
+        },
+        LONG,
+      )
+      return (await bodiesIn(page, broker, c[0].name)).sort()
+    })
+    assert.ok(dead[0].length > COUNT / 2 && dead[0].length < COUNT)
+    assert.deepEqual(dead.slice(1), [dead[0], dead[0]])
+  })
+
+  await t.test('a loss is counted where it happens', async () => {
+    await clear(null)
+    const [kafka, rabbit, active] = BROKERS.map((broker) => services(page, broker))
+    const source = (name, output) => ({ name, outputs: [output], count: 10, rate: 500 })
+    const lossesOf = async (system) =>
+      (await system.losses())
+        .map(({ service, place, cause, count }) => `${service ?? place.name} ${cause} ${count}`)
+        .sort()
+    await api(page, 'PUT', 'queues/play/short', { durable: true, arguments: { 'x-max-length': 3 } })
+    await api(page, 'PUT', 'queues/play/brief', { durable: true, arguments: { 'x-message-ttl': 1 } })
+    for (const name of ['short', 'brief']) await rabbit.put(source(`to-${name}`, { kind: 'queue', name }))
+    await rabbit.put({ name: 'picky', inputs: [{ kind: 'exchange', name: 'shop', routingKey: 'order.*' }] })
+    await rabbit.put(source('typo', { kind: 'exchange', name: 'shop', routingKey: '{order|orders}.created' }))
+    await active.put(source('lonely', { kind: 'topic', name: 'nobody' }))
+    const ring = [{ name: 'ring' }]
+    await put('kafka', [
+      { ...source('once', ring[0]), count: 1 },
+      { name: 'endless', inputs: ring, outputs: ring, handler: "send('ring', message.text)" },
+    ])
+    await kafka.start('once')
+    await becomes(() => lossesOf(rabbit), ['brief expired 10', 'shop unroutable 5', 'short overflowed 7'])
+    assert.deepEqual(await fates(rabbit), { ...none, completed: 5, lost: 22, waiting: 3 })
+    await becomes(() => lossesOf(active), ['nobody unroutable 10'])
+    await becomes(() => lossesOf(kafka), ['endless runaway 1'])
+    assert.deepEqual(await fates(kafka), { ...none, lost: 1 })
+    assert.equal((await kafka.status('endless')).state, 'running')
+  })
+})

@@ -1,0 +1,139 @@
+// Handlers: their form, errors and state, their consent, and the presets that have one.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setLanguage } from '../../../www/js/i18n/index.js'
+import { systemsOf } from '../../../www/js/presets/systems.js'
+import { encode } from '../../../www/js/setups/scenario.js'
+import { samplesOf } from '../../docs/pages.mjs'
+import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { becomes, openPage, ready, says } from '../../support/page.mjs'
+import { withOneBroker } from '../one-broker.mjs'
+import { services } from '../services.mjs'
+import { fill, submit } from './queue-tools.mjs'
+
+await setLanguage('en')
+
+/** @param {import('playwright-core').Page} page @param {string} broker @param {object} service */
+async function edit(page, broker, service) {
+  await page.evaluate(async ({ path, ...options }) => void (await import(path)).editService(options), {
+    path: '/js/views/services/index.js',
+    broker,
+    service,
+  })
+  await page.waitForSelector('dialog')
+}
+
+const stateOf = async (system, name) =>
+  Object.fromEntries((await system.stateOf(name)).rows.map(({ key, json }) => [key, JSON.parse(json)]))
+
+test('a handler keeps its state, and its errors have their lines', { timeout: 120_000 }, async (t) => {
+  const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
+  const system = services(page)
+  const send = (count, key = '{a|b}') =>
+    system.put({ name: 'source', outputs: [{ name: 'in' }], key, count, rate: 2000 })
+  const change = async (handler) => {
+    await edit(page, 'kafka', await system.get('counter'))
+    await submit(page, { handler })
+  }
+  const error = async () => (await system.status('counter')).handlerError
+
+  await edit(page, 'kafka', {})
+  await fill(page, 'dialog', { name: 'counter', instances: '2', input: 'in', output: 'out', start: 'count' })
+  await submit(page, { retries: '0' })
+  await until('both have joined', () =>
+    page.evaluate(() => {
+      const group = globalThis.tabmq.store.model.groups.get('counter')
+      return group?.state === 'Stable' && group.members.length === 2
+    }),
+  )
+  await send(5)
+  await becomes(() => stateOf(system, 'counter'), { a: 3, b: 2 })
+
+  await change('state.a++\nif (]')
+  await becomes(async () => (await error())?.line, 2)
+  await send(1)
+  await becomes(async () => (await system.counts()).waiting, 1)
+  await change("state.a++\n\nsend('typo', 'x')")
+  await becomes(error, { kind: 'refused', message: 'The service has no output “typo”.', line: 3 })
+  await change('for (;;);')
+  await send(1)
+  await becomes(async () => (await error())?.kind, 'endless')
+  await change('state.list ??= []\nstate.list.push(message.key)\nmessage.json.missing')
+  await send(2, 'c')
+  await becomes(async () => (await error())?.line, 3)
+  await becomes(async () => (await system.counts()).deadLettered, 4)
+  const state = { a: 4, b: 2, list: ['c', 'c'] }
+  assert.deepEqual(await stateOf(system, 'counter'), state)
+
+  await system.stop('counter')
+  await page.reload()
+  await ready(page)
+  assert.deepEqual(await stateOf(system, 'counter'), state)
+  assert.equal((await system.status('counter')).needsConsent, false)
+  await change("for (let n = 0; n < 1001; n++) state['key ' + n] = n")
+  await system.start('counter')
+  await send(1)
+  await becomes(async () => (await system.stateOf('counter')).forgottenKeys, 4)
+
+  const [handler] = samplesOf('docs/start/playground.md')
+  const [orders, outputs] = [[{ name: 'orders' }], [{ name: 'review' }, { name: 'approved' }]]
+  await edit(page, 'kafka', { name: 'router', inputs: orders, outputs })
+  await submit(page, { handler })
+  await system.put({ name: 'shop', outputs: orders, text: '{"amount":{5|500|7}}', count: 3, rate: 100 })
+  await becomes(async () => (await system.status('router')).outputs.map(({ total }) => total), [1, 2])
+})
+
+test('the handlers of a link run only after a click', { timeout: 180_000 }, async (t) => {
+  const [browser, site] = [await openChromium(t), await startSite(t)]
+  /** @param {'kafka' | 'rabbitmq' | 'activemq'} broker */
+  async function open(broker, preset, action) {
+    const { scenario } = systemsOf(broker).find(({ id }) => id === preset)
+    const page = await browser.context.newPage()
+    await page.goto(`${site.url}/?lang=en#/play?view=map&scenario=${encode({ ...scenario, brokers: 1 })}`)
+    await says(page, 'dialog', /state\[/)
+    await page.click(`[data-do=${action}]`)
+    await page.waitForSelector('dialog', { state: 'detached' })
+    return { page, system: services(page, broker) }
+  }
+
+  await t.test('a saga waits for consent, also after a reload, and then refunds', async () => {
+    const { page, system } = await open('kafka', 'saga', 'apply-stopped')
+    await page.reload()
+    await ready(page)
+    for (const { name } of await system.list()) await system.start(name)
+    await until('orders wait', async () => (await system.counts()).waiting > 2)
+    assert.deepEqual([await stateOf(system, 'saga'), (await system.status('saga')).needsConsent], [{}, true])
+    for (const name of ['saga', 'payment', 'shipping']) await system.allow(name)
+    await becomes(
+      async () => Object.values(await stateOf(system, 'saga')).slice(0, 3),
+      ['shipped', 'shipped', 'refunded'],
+    )
+    await page.close()
+  })
+
+  await t.test('a crash charges twice, until payment ignores duplicates', async () => {
+    const { page, system } = await open('rabbitmq', 'twice', 'apply')
+    /** Kills it in its work on the next order, and resolves with that order's charges. */
+    async function chargesAfterCrash() {
+      const charged = async () => Object.entries(await stateOf(system, 'payment')).filter(([, one]) => one.charges)
+      const known = (await charged()).length
+      const [id] = await until('an order is charged', async () => (await charged()).at(-known - 1))
+      await system.crash('payment')
+      await system.start('payment')
+      await until('the next is charged', async () => (await charged()).length > known + 1)
+      return (await stateOf(system, 'payment'))[id].charges
+    }
+    assert.equal(await chargesAfterCrash(), 2)
+    await edit(page, 'rabbitmq', await system.get('payment'))
+    await submit(page, { start: 'once' })
+    assert.equal(await chargesAfterCrash(), 1)
+    await page.close()
+  })
+
+  await t.test('a join finds its inputs under the names of another broker', async () => {
+    const { system } = await open('activemq', 'join', 'apply')
+    await until('orders are shipped', async () => (await system.status('shipping')).counts.completed > 1)
+    await system.stop('payment')
+    await until('orders wait', async () => (await system.stateOf('matcher')).rows.length > 2)
+  })
+})

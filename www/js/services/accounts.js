@@ -1,0 +1,99 @@
+// Enters the reports of a system's instances into its ledger, together with what the broker says about routes and backlogs.
+import { Ledger } from './balance.js'
+
+/**
+ * @typedef {import('./types.js').Topology} Topology
+ * @typedef {object} Told
+ * @property {import('./types.js').Report} report
+ * @property {import('./types.js').Service} service as it was at the time
+ * @property {string[]} subscriptions of its inputs
+ * @property {import('./tally.js').Tally} tally
+ */
+
+const EVERY_MS = 500
+/** More marks and copies between two looks would keep the page busy, so their messages are not followed. */
+const MARKS_MAX = 30_000
+
+export class Accounts {
+  #describe
+  /** @type {Told[]} */ #told = []
+  #marks = 0
+  #isDue = false
+  /** That of the last look, unless the system has been idle since. @type {Topology | null} */ #topology = null
+  ledger = new Ledger()
+  isEnded = false
+
+  /** @param {() => Promise<Topology | null>} describe */
+  constructor(describe) {
+    this.#describe = describe
+  }
+
+  /** @param {Told} told */
+  add(told) {
+    const { report } = told
+    this.#marks += 'marks' in report ? report.marks.length : 'copies' in report ? report.copies.length : 0
+    if (this.#marks <= MARKS_MAX) this.#told.push(told)
+    else if (report.type === 'sent') this.ledger.sentUnchecked(report.count)
+    this.#lookSoon()
+  }
+
+  #lookSoon() {
+    if (!this.#isDue) setTimeout(() => this.isEnded || this.#look(), EVERY_MS)
+    this.#isDue = true
+  }
+
+  async #look() {
+    const now = await this.#describe().catch(() => null)
+    const topologies = [this.#topology, now].filter((one) => one !== null)
+    // Until the broker has answered once, nothing is known about its routes.
+    const told = topologies.length ? this.#told.splice(0) : []
+    for (const one of told) this.#enter(one, topologies)
+    if (this.#marks > MARKS_MAX) this.ledger.giveUp()
+    if (topologies.length) this.#marks = 0
+    this.ledger.look(now)
+    const isIdle = !told.length && !this.#told.length && !this.ledger.isWaiting
+    this.#topology = isIdle ? null : (now ?? this.#topology)
+    this.#isDue = false
+    if (!isIdle) this.#lookSoon()
+  }
+
+  /** @param {Told} told @param {Topology[]} topologies from before and after the report */
+  #enter({ report, service, subscriptions, tally }, topologies) {
+    const { ledger } = this
+    if (report.type === 'sent') {
+      for (const id of report.ids) ledger.sent(id)
+      ledger.sentUnchecked(report.count - report.ids.length)
+    } else if (report.type === 'stored') {
+      const place = service.outputs[report.output]
+      for (const copy of place ? report.copies : []) {
+        const reaches = topologies.map((one) => one.reach(place, copy.routingKey ?? place.routingKey ?? ''))
+        const from = copy.parent ? subscriptions[copy.parent.input] : undefined
+        ledger.stored(copy, from, awaited(reaches, !copy.parent))
+        if (!reaches.every((one) => one?.isUnroutable)) continue
+        ledger.settled({ ...copy, key: '' }, `nowhere ${place.name}`, 'lost')
+        ledger.lose({ place, cause: 'unroutable' })
+      }
+    } else if ('marks' in report) {
+      const { type, count, input, marks } = report
+      const subscription = subscriptions[input] ?? ''
+      const isKept = type === 'dropped' && topologies.some((one) => one.keepsRejected(subscription))
+      const fate = isKept ? 'deadLettered' : type === 'dropped' || type === 'runaway' ? 'lost' : type
+      if (fate === 'lost') ledger.lose({ service: service.name, cause: type === 'runaway' ? type : 'discarded' }, count)
+      for (const mark of marks) if (ledger.settled(mark, subscription, fate)) tally.repeated()
+    }
+  }
+}
+
+/**
+ * The subscriptions that have certainly got a message and must acknowledge it; null if its routes are unknown. A result is
+ * finished where no service reads it, while a source's message waits for its first reader.
+ * @param {(import('./types.js').Reach | null)[]} reaches @param {boolean} isFirst
+ */
+function awaited(reaches, isFirst) {
+  const known = reaches.filter((one) => one !== null)
+  if (known.length < reaches.length) return null
+  const isCertain = (/** @type {string} */ name) =>
+    known.every(({ read, unread }) => read.includes(name) || unread.includes(name))
+  const { read, unread } = known[known.length - 1]
+  return (isFirst && !read.length ? unread : read).filter(isCertain)
+}

@@ -1,0 +1,117 @@
+// The handler of one service, and its state. The page keeps the state, so that it outlasts the handler's worker.
+import { t } from '../i18n/index.js'
+import { LIMITS } from './checks.js'
+
+/**
+ * @typedef {import('./types.js').HandlerError} HandlerError
+ * @typedef {import('./types.js').Decision} Decision
+ */
+
+/** An error is shown for at least so long, in ms. */
+const SHOWN_MS = 10_000
+
+/** The texts that the user has written, or has seen and agreed to. No other text runs. @type {Set<string>} */
+const allowed = new Set()
+
+/** @param {{ handler?: string }[]} services */
+export function allowHandlers(services) {
+  for (const { handler } of services) if (handler) allowed.add(handler)
+}
+
+export class Handler {
+  #text = ''
+  #changed
+  /** @type {import('./sandbox.js').Sandbox | null} */ #sandbox = null
+  /** All instances share the state, so they take turns. @type {Promise<unknown>} */ #turn = Promise.resolve()
+  /** @type {{ error: HandlerError, until: number } | null} */ #failed = null
+  #hasSucceeded = false
+  #chars = 0
+  /** The keys that the worker still has to forget. @type {string[]} */ #forgotten = []
+  /** The JSON of each key's value. The key that was changed longest ago is the first. @type {Map<string, string>} */
+  state = new Map()
+  forgottenKeys = 0
+
+  /** @param {() => void} changed is called when the state has changed */
+  constructor(changed) {
+    this.#changed = changed
+  }
+
+  get needsConsent() {
+    return this.#text !== '' && !allowed.has(this.#text)
+  }
+
+  get error() {
+    const failed = this.#failed
+    return failed && (!this.#hasSucceeded || Date.now() < failed.until) ? failed.error : null
+  }
+
+  /** What is wrong, as a sentence; otherwise ''. */
+  get failure() {
+    const { error } = this
+    if (this.needsConsent) return t('handler.waits')
+    if (!error) return ''
+    return t(error.line ? 'handler.failsAt' : 'handler.fails', { line: String(error.line), reason: error.message })
+  }
+
+  /** @param {string} [text] */
+  use(text = '') {
+    if (text === this.#text) return
+    this.#text = text
+    this.#failed = null
+    this.#restart()
+  }
+
+  /** @param {[string, string][]} [entries] */
+  reset(entries = []) {
+    this.#restart()
+    this.state.clear()
+    this.#chars = this.forgottenKeys = 0
+    for (const [key, json] of entries) this.#put(key, json)
+  }
+
+  /** @param {import('./types.js').Call | null} call null only compiles it @returns {Promise<Decision>} */
+  run(call) {
+    // Its script may not load, which the next call tries again.
+    const decided = this.#turn.then(() => this.#run(call)).catch(() => /** @type {const} */ ('held'))
+    this.#turn = decided
+    return decided
+  }
+
+  /** @param {import('./types.js').Call | null} call @returns {Promise<Decision>} */
+  async #run(call) {
+    const { Sandbox } = await import('./sandbox.js')
+    if (!this.#text || this.needsConsent || this.#failed?.error.kind === 'syntax') return 'held'
+    const sandbox = (this.#sandbox ??= new Sandbox(this.#text, [...this.state]))
+    const answer = await sandbox.ask(call, this.#forgotten.splice(0))
+    if (!answer || sandbox !== this.#sandbox) return 'held'
+    const { sends, changes, error } = answer
+    for (const [key, json] of changes) this.#put(key, json)
+    if (changes.length) this.#changed()
+    this.#hasSucceeded = !error
+    if (!error) return sends
+    this.#failed = { error, until: Date.now() + SHOWN_MS }
+    if (sandbox.isEnded) this.#restart()
+    return error.kind === 'syntax' ? 'held' : 'failed'
+  }
+
+  /** @param {string} key @param {string | null} json null deletes it */
+  #put(key, json) {
+    const { state } = this
+    const before = state.get(key)
+    if (state.delete(key)) this.#chars -= key.length + (before?.length ?? 0)
+    if (json === null) return
+    state.set(key, json)
+    this.#chars += key.length + json.length
+    for (const oldest of state.keys()) {
+      if (state.size <= LIMITS.stateKeys && this.#chars <= LIMITS.stateChars) break
+      this.#put(oldest, null)
+      this.#forgotten.push(oldest)
+      this.forgottenKeys++
+    }
+  }
+
+  #restart() {
+    this.#sandbox?.end()
+    this.#sandbox = null
+  }
+}

@@ -1,0 +1,73 @@
+// The handler in the service form, and its starting points.
+import { html } from 'lit'
+import { js } from '../../commands/quoting.js'
+import { t } from '../../i18n/index.js'
+import { openWhen } from '../../kit/field.js'
+import { HANDLER_HEAD } from '../../services/model.js'
+
+/** @typedef {{ inputs: string[], outputs: string[] }} Names as a handler knows them */
+
+/** @param {Names} names @param {string} [rest] the other arguments */
+const toAll = ({ outputs }, rest = 'message.text') => outputs.map((name) => `send(${js(name)}, ${rest})`)
+
+/** The lines of each starting point. @type {Record<string, (names: Names) => string[]>} */
+const STARTS = {
+  route: ({ outputs: [first = 'first-output', second = 'second-output'] }) => [
+    `if (message.json?.kind === 'express') send(${js(first)}, message.text)`,
+    `else send(${js(second)}, message.text)`,
+  ],
+  filter: (names) => ["if (message.text.includes('test')) return", ...toAll(names)],
+  count: (names) => [
+    'const count = (state[message.key] = (state[message.key] ?? 0) + 1)',
+    ...toAll(names, '{ key: message.key, count }'),
+  ],
+  join: ({ inputs: [first, second = 'second-input'], outputs }) => [
+    'const both = (state[message.key] = { ...state[message.key], [input]: message.json ?? message.text })',
+    `if (!(${js(first)} in both && ${js(second)} in both)) return`,
+    ...toAll({ inputs: [], outputs }, 'both'),
+    'delete state[message.key]',
+  ],
+  once: () => ['const seen = `seen ${input} ${message.id || message.text}`', 'if (state[seen]) return'],
+}
+
+/** The text after a starting point is chosen. It keeps what the user has written. @param {string} id @param {string} written @param {Names} names */
+function started(id, written, names) {
+  if (id !== 'once') return [written, ...STARTS[id](names)].filter(Boolean).join('\n')
+  // An attempt that throws must not count as seen.
+  return [...STARTS.once(names), ...(written ? [written] : toAll(names)), 'state[seen] = true'].join('\n')
+}
+
+/** The text that each form has from its last starting point, and what the user had written before. @type {WeakMap<object, { text: string, written: string }>} */
+const chosen = new WeakMap()
+
+/**
+ * @param {import('../../kit/field.js').Form} form @param {unknown} editor
+ * @param {Names & { isOpen: boolean, status?: import('../../services/types.js').Status }} facts
+ */
+export function handlerView(form, editor, { isOpen, status, ...names }) {
+  const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) => {
+    const last = chosen.get(form)
+    const written = last && last.text === form.values.handler ? last.written : form.values.handler.trim()
+    const text = target.value ? started(target.value, written, names) : written
+    chosen.set(form, { text, written })
+    form.set('handler', text)
+  }
+  const trouble = status?.needsConsent ? t('handler.consent') : status?.handlerError && status.failure
+  return html`<details class="service-part service-handler" data-more="handler" ${openWhen(isOpen)}>
+    <summary>${t('handler.title')}</summary>
+    <div class="field select">
+      <label for="${form.id}-start">${t('handler.start')}</label>
+      <select id="${form.id}-start" name="start" @change=${choose}>
+        <option value="">${t('handler.start.none')}</option>
+        ${Object.keys(STARTS).map((id) => html`<option value=${id}>${t(`handler.start.${id}`)}</option>`)}
+      </select>
+    </div>
+    ${editor} ${trouble ? html`<p class="bad" data-handler-trouble>${trouble}</p>` : ''}
+    <p class="hint">
+      <code>${HANDLER_HEAD} … }</code><br />
+      <code>send(${names.outputs.map((name) => js(name)).join(' | ') || 'output'}, body, { key, routingKey })</code
+      ><br />
+      ${t('handler.hint')}
+    </p>
+  </details>`
+}

@@ -1,0 +1,32 @@
+// Which of Kafka's groups get a record, and how many they have left: the `Topology` of services/types.d.ts.
+import { app } from '../app.js'
+import { groupOf, readersAmong } from '../services/model.js'
+
+/** @typedef {import('../services/types.js').Service} Service */
+
+/** @param {Service} service */
+export const readsOf = (service) => service.inputs.map(({ name }) => `${name} ${groupOf(service)}`)
+
+/** @param {string} subscription a topic's name has no space */
+const partsOf = (subscription) => subscription.split(/ (.*)/s)
+
+/** @param {Service[]} services @returns {import('../services/types.js').Topology} */
+export const topologyOf = (services) => ({
+  reach(place) {
+    const read = [...new Set(readersAmong(services, place).map((one) => `${place.name} ${groupOf(one)}`))]
+    return { read, unread: [`${place.name} `], isUnroutable: false }
+  },
+  depthOf(subscription) {
+    const [[topic, group], { store }] = [partsOf(subscription), app]
+    if (store.paused || document.hidden) return Infinity
+    const { committed = {} } = store.model.groups.get(group) ?? {}
+    return store.sources.partitions(topic).reduce((sum, { leader, progress, silence }, index) => {
+      const log = leader !== null && !silence && progress[leader]
+      return (
+        sum + (log ? Math.max(0, log.logEnd - Math.max(log.logStart, committed[`${topic}-${index}`] ?? 0)) : Infinity)
+      )
+    }, 0)
+  },
+  endOf: (subscription) => ({ place: { kind: 'topic', name: partsOf(subscription)[0] }, cause: 'removed' }),
+  keepsRejected: () => false,
+})
