@@ -97,7 +97,12 @@ test('files outlast a reload, and go with their jobs', LIMIT, async (t) => {
   await page.evaluate(openInPage)
   const huge = () => globalThis.jobs.add(new Blob(Array(1025).fill(new Blob([new Uint8Array(1 << 20)]))))
   await assert.rejects(page.evaluate(huge), /at most 1 GiB/)
-  for (const end of ['jobs.clear()', 'jobs.close().then(() => cluster.reset())']) {
+  for (const end of [
+    `jobs.cancel('e').then(() => jobs.add(1, { id: 'e' }))`,
+    'jobs.clear()',
+    'jobs.close().then(() => cluster.reset())',
+  ]) {
+    await call(page, 'clear')
     await add(page, 'e', 7)
     await page.evaluate(end)
     assert.deepEqual(await storedFiles(page), [], end)
@@ -148,7 +153,7 @@ test('a snapshot and a salvage carry the files, also into Node', LIMIT, async (t
   }
   await add(page, 'video', 3, 17e6)
   const large = Buffer.from(await save('cluster.snapshot()'), 'base64')
-  await assert.rejects(cluster.restore(large, { reset: true }), /job 'video'.*16 MiB/)
+  await assert.rejects(cluster.restore(large, { reset: true }), /job 'video'.*16 MiB.*cancel it/)
   assert.equal((await (await openJobs(cluster, 'uploads')).counts()).waiting, 2)
 })
 

@@ -55,8 +55,8 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
     const { data } = await until('it is listed', () => list.getSnapshot()[0])
     let finish
     jobs.work(({ progress }) => {
-      for (const wrong of [50, NaN, '1']) assert.throws(() => progress(wrong), TabmqOptionError)
-      for (const value of [0.1, 0.2, 0.1 + 0.2]) progress(value)
+      for (const wrong of [50, -1, '1']) assert.throws(() => progress(wrong), TabmqOptionError)
+      for (const value of [0.1, 0.2, 0.1 + 0.2, NaN]) progress(value)
       return new Promise((resolve) => (finish = resolve))
     })
     await until('the progress is listed', () => list.getSnapshot()[0].progress === 0.1 + 0.2)

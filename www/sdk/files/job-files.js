@@ -57,7 +57,7 @@ export function checkFitJournal(journal, all) {
   jobs.free()
   const large = found.find(({ bodyBytes, bytes }) => bodyBytes + bytes > BODY_BYTES_MAX)
   if (!large) return
-  const detail = `job '${large.id}' of '${large.name}' has more than 16 MiB, which only a cluster on IndexedDB takes`
+  const detail = `job '${large.id}' of '${large.name}' has more than 16 MiB, which only a cluster on IndexedDB takes. Finish or cancel it there, and take another snapshot`
   throw new TabmqSnapshotError('large', { detail })
 }
 

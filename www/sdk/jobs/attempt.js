@@ -59,6 +59,8 @@ export class Attempt {
 
   /** @param {unknown} value */
   progress(value) {
+    // An empty file gives 0 / 0.
+    if (Number.isNaN(value)) return
     if (typeof value !== 'number' || !(value >= 0 && value <= 1)) {
       const given = typeof value === 'number' ? value : typeof value
       throw new TabmqOptionError('progress', `must be a number from 0 to 1, not ${given}`)

@@ -67,7 +67,7 @@ export function encodeResult(result) {
 
 /** A parsed body may have a `status`, too. @param {unknown} value */
 const isResponse = (value) =>
-  HttpResponse.of(value) && ('headers' in Object(value) || 'getResponseHeader' in Object(value))
+  HttpResponse.of(value) && (Object(value).headers?.get || Object(value).getResponseHeader || Object(value).request)
 
 /** The JSON of a value, and its attachments. @param {unknown} root @param {string} name of it, for errors */
 function split(root, name) {

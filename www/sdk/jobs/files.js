@@ -19,15 +19,17 @@ export class LostFileError extends Error {
 }
 
 export class Files {
+  #link
   #stored
   #name
   #connection
   /** The keys that the next collection looks at begin with these. @type {string[][]} */ #due = []
   /** Resolves when no collection is due or under way. */ collected = Promise.resolve()
 
-  /** @param {string} cluster @param {string} name of the jobs @param {Connection} connection */
-  constructor(cluster, name, connection) {
-    this.#stored = new JobFiles(cluster)
+  /** @param {import('../messages.js').JobsLink} link on IndexedDB @param {string} name of the jobs @param {Connection} connection */
+  constructor(link, name, connection) {
+    this.#link = link
+    this.#stored = new JobFiles(String(link.storedAs))
     this.#name = name
     this.#connection = connection
   }
@@ -40,12 +42,20 @@ export class Files {
   add(id, files, add) {
     const token = randomText()
     return this.#stored.writing(async (put) => {
-      const key = await put([this.#name, id, token], new Blob(files)).catch((error) => ({ error }))
+      const blob = new Blob(files)
+      const key = await put([this.#name, id, token], blob).catch((error) => ({ error }))
       if ('error' in key) return add(key)
-      const reply = await add({ token })
-      // Another job has this id.
-      if (!reply.ok && !reply.isRepeat) await this.#stored.delete([key]).catch(() => {})
-      return reply
+      // Chromium reports no error if a file is changed during its long copy.
+      const change = blob.size > BYTES_MAX && (await whyLost(blob))
+      let isRefused = Boolean(change)
+      try {
+        const reply = await add(change ? { error: new Error('it has changed') } : { token })
+        // Another job has this id.
+        isRefused = !reply.ok && !reply.isRepeat
+        return reply
+      } finally {
+        if (isRefused || this.#link.isDeleted?.()) await this.#stored.delete([key]).catch(() => {})
+      }
     })
   }
 

@@ -10,7 +10,7 @@ import { LiveList, contentsOf, loadRows } from './list.js'
 import { ID, LIMIT, LIST_RULES, OPEN_RULES, WORK_RULES, checked, jobRules } from './options.js'
 import { JobWorker } from './worker.js'
 
-const NAME = /^[\p{L}\p{N}._:-]{1,60}$/u
+const NAME = /^[\p{L}\p{M}\p{N}._:-]{1,60}$/u
 /** The most failed jobs of one request. */
 const PAGE_COUNT = 200
 const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
@@ -74,7 +74,7 @@ export class Jobs {
       opened: () => this.#opened(),
       heard: (news) => this.#heard(news),
     })
-    this.#files = link.storedAs ? new Files(link.storedAs, name, this.#connection) : undefined
+    this.#files = link.storedAs ? new Files(link, name, this.#connection) : undefined
     const close = () => this.close()
     const ended = () => {
       if (!link.isDeleted?.()) return
@@ -184,7 +184,11 @@ export class Jobs {
     return this.#change('cancel', id)
   }
 
-  async clear() {
+  /** @param {unknown} [given] */
+  async clear(given) {
+    checked(this.#link, () => {
+      if (given !== undefined) throw new TabmqOptionError('clear', 'takes no argument, and cancels all jobs')
+    })
     await this.#call({ op: 'clear' })
     await this.#files?.collect()
   }
@@ -290,7 +294,7 @@ export class Jobs {
     // An upload must not go on while the files of other jobs are being stored.
     const overtakes = op === 'cancel' && !this.#adding.has(id)
     const { ok, isRepeat } = await (overtakes ? this.#connection.call({ op, id }) : this.#call({ op, id }))
-    if (op !== 'retry') this.#files?.collect(id)
+    if (op !== 'retry') await this.#files?.collect(id)
     // After `cancel`, the job is gone in any case.
     if (ok || !isRepeat || op === 'cancel') return ok
     throw this.#connection.error({ op }, 'the queue server has restarted. The call may still have taken effect')

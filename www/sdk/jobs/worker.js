@@ -58,7 +58,7 @@ export class JobWorker {
         if (news.type === 'cancelled') this.#cancel(news.tag)
       },
     })
-    this.#files = link.storedAs ? new Files(link.storedAs, name, this.#connection) : undefined
+    this.#files = link.storedAs ? new Files(link, name, this.#connection) : undefined
     this.#page = new PageState(link.storedAs, () => this.#setLimit())
     const [close, signals] = [() => this.close(), [link.closed, options.signal]]
     for (const signal of signals) signal?.addEventListener('abort', close)

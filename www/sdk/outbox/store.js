@@ -37,8 +37,8 @@ export class Store {
   subscribe = (listener) => {
     // A function of its own, so that a listener can subscribe twice.
     const one = (/** @type {T} */ value) => listener(value)
-    this.#listeners.add(one)
     one(this.#value)
+    this.#listeners.add(one)
     return () => this.#listeners.delete(one)
   }
 }

@@ -7,6 +7,8 @@ import { within } from './waiting.js'
 
 const STORE = 'files'
 const ANSWER_WAIT_MS = 60_000
+/** Chromium never answers a read beyond the end of a file that is cut short. */
+const PROBE_WAIT_MS = 20_000
 /** A write gets one more ms for so many bytes. */
 const BYTES_PER_MS = 2000
 
@@ -25,13 +27,10 @@ const rangeOf = (parts) => IDBKeyRange.bound(parts, [...parts, []])
 
 /** A row may outlast the file that holds its bytes. Undefined if it has not. @param {Blob} blob @returns {Promise<unknown>} */
 export const whyLost = (blob) =>
-  blob
-    .slice(-1)
-    .arrayBuffer()
-    .then(
-      ({ byteLength }) => (byteLength > 0 ? undefined : 'it is cut short'),
-      (error) => error,
-    )
+  within(PROBE_WAIT_MS, blob.slice(-1).arrayBuffer(), () => new Error("its end can't be read")).then(
+    ({ byteLength }) => (byteLength > 0 ? undefined : 'it is cut short'),
+    (error) => error,
+  )
 
 export class JobFiles {
   #database
