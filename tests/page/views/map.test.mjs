@@ -166,7 +166,9 @@ test(
       if (broker === 'activemq') await page.selectOption('.play-form select', { label: 'orders (queue)' })
       await page.fill('.play-form [name=message]', 'typed')
       await page.keyboard.press('Enter')
-      await page.getByText('typed', { exact: true }).first().click()
+      // Until then, it moves through the picture.
+      await says(page, '[data-sentence]', /payment (acked|received) it/)
+      await page.locator('button', { hasText: 'typed' }).first().click()
       await says(page, '[data-trace]', /orders.*payment → /)
       await page.click('[data-do=map]')
       await page.waitForSelector('.map-drawing')
