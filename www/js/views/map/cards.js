@@ -11,7 +11,7 @@ import { countOf, linesOf, nameOf, perSecond } from './words.js'
  * @typedef {import('./types.js').Node} Node
  * @typedef {import('./types.js').Edge} Edge
  * @typedef {object} Context
- * @property {(node: Node) => string} hrefOf the detailed picture of a place
+ * @property {(node: Node) => string} [hrefOf] the detailed picture of a place
  * @property {(node: Node, tool: 'control' | 'connect') => void} pick
  * @property {string} picked a node's id
  * @property {boolean} canBuild
@@ -149,7 +149,7 @@ function service(node, { pick, picked }) {
       }
       <span data-rate>${state && state !== 'running' ? t(`map.state.${state}`) : perSecond(node.rate)}</span>
     </span>`
-  if (!own) return html`<div class="map-face">${face}</div>`
+  if (!own && !status) return html`<div class="map-face">${face}</div>`
   return html`<button
     type="button"
     class="map-face"
@@ -206,7 +206,7 @@ function side({ to, side, isOnRoute }, { hrefOf }) {
     class="map-side map-facts ${backlog.count ? side : ''}"
     data-side=${side}
     ?data-route=${isOnRoute}
-    href=${hrefOf(to)}
+    href=${hrefOf?.(to) ?? nothing}
     title=${to.name}
     draggable="false"
   >

@@ -38,6 +38,8 @@ export interface Node {
   /** The places that are drawn on its card: for retries, for dead letters, and a subscriber's own queue. */
   folded: Edge[]
   losses: Loss[]
+  /** Further lines that only its survey knows. */
+  figures?: Line[]
   /** How many times the followed message, or one that came of it, was here. */
   visits?: number
   /** Such a message was lost here. */

@@ -18,7 +18,7 @@ export const countOf = (backlog) =>
   backlog && (backlog.count || !backlog.isPartial) ? `${backlog.isPartial ? '≥' : ''}${number(backlog.count)}` : '?'
 
 /** The further lines of a card. The layout makes room for them. @param {Node} node @returns {import('./types.js').Line[]} */
-export function linesOf({ idle, losses }) {
+export function linesOf({ idle, losses, figures = [] }) {
   /** @type {import('./types.js').Line[]} */
   const lines = losses.map((loss) => ({
     name: loss.reason,
@@ -28,7 +28,7 @@ export function linesOf({ idle, losses }) {
   }))
   if (idle)
     lines.push({ name: 'idle', label: t('map.idle'), value: number(idle), tone: 'warn', title: t('map.idleWhy') })
-  return lines
+  return [...figures, ...lines]
 }
 
 /** @param {Node} node */
