@@ -253,6 +253,7 @@ test('a preset opens in the Lab, and its run becomes a lesson', async (t) => {
   await page.click('[data-entry=share]')
   await page.click('[data-do=open-in-lab]')
   await page.click('[data-do=run-in-lab]')
+  await page.click('[data-view=brokers]')
   await says(page, '.qp', /mailer\.dlq/)
   await page.click('[data-do=to-lesson]')
   await page.click('[data-do=try]')

@@ -42,7 +42,8 @@ export function numberIn(query, name, max = TIME_MAX) {
 }
 
 /** The address of a run at a time. @param {import('./types.js').Script} script @param {number} time */
-export const labAddress = (script, time) => `#/lab?t=${time}&script=${packed(script)}`
+export const labAddress = (script, time, isMap = false) =>
+  `#/lab?${isMap ? 'map=1&' : ''}t=${time}&script=${packed(script)}`
 
 /** The page's address with a source; null for the live cluster. @param {'lab' | null} source @param {string} hash */
 export function sourceAddress(source, hash) {

@@ -22,6 +22,7 @@ export const session = new Session()
 export async function follow(query, isShown) {
   const [time, link] = [numberIn(query, 't'), query.get('script')]
   const script = link === null ? null : unpacked(link)
+  if (script) session.isMap = query.has('map')
   const known = [session.run, ...session.runs].find(
     (run) => run && (!script || JSON.stringify(run.sight.script) === script),
   )

@@ -31,6 +31,7 @@ export class Session {
   /** The fact at which a step has stopped. @type {import('./types.js').Fact | null} */ found = null
   /** What the reader looks at. `cells`: how many records fit into a lane; `back`: how many newer ones it hides. */
   focus = { panel: 'story', about: ['records'], cells: 16, back: 0, selection: /** @type {Selection | null} */ (null) }
+  /** True if the reader has chosen the map of the services instead of the picture of the brokers. */ isMap = false
   /** Writes the address: a new entry of the history after a jump. @type {(isJump: boolean) => void} */
   remember = () => {}
   /** Awaited after each look at the run, before the next action. @type {(run: Run) => Promise<void>} */
@@ -203,6 +204,15 @@ export class Session {
     })
   }
 
+  /** @param {boolean} isMap */
+  async showMap(isMap) {
+    await this.#inTurn(() => {
+      this.isMap = isMap
+      return this.#look()
+    })
+    this.remember(false)
+  }
+
   /** @param {Selection | null} selection */
   select(selection) {
     if (selection?.kind === 'fact') this.pause()
@@ -278,7 +288,7 @@ export class Session {
       marks: { marks: {} },
       ...(panel === 'story' && { story: { story: { last: 100 } } }),
       ...(panel === 'messages' && { traffic: { traffic: { about, last: 80 } } }),
-      ...(['ledger', 'compare'].includes(panel) && { ledger: { ledger: {} } }),
+      ...((this.isMap || ['ledger', 'compare'].includes(panel)) && { ledger: { ledger: {} } }),
       ...(panel === 'compare' && { logs: { logs: {} } }),
       ...(selection?.kind === 'fact' && { explanation: { explain: { fact: selection.id } } }),
     }

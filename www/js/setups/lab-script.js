@@ -73,8 +73,10 @@ export function scriptOf(scenario) {
     ...[...new Set(scenario.down)].map((id) => ({ do: 'crash', broker: id })),
   ].map((command) => ({ at: SOURCES_AT, ...command }))
   const commands = [...declarations, ...clients, ...faults]
+  const handled = services.filter(({ handler }) => handler).map(({ name }) => name)
+  const handlers = handled.length ? [t('labSetup.handlers', { names: handled.join(', ') })] : []
   const script = { version: SCRIPT_VERSION, seed: 1, cluster: { brokers }, commands }
-  return { script, notes: [...room.notes, ...writer.notes] }
+  return { script, notes: [...handlers, ...room.notes, ...writer.notes] }
 }
 
 /** @param {Writer} writer @param {import('../queues/types.js').Definitions} definitions */

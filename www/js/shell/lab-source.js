@@ -38,6 +38,8 @@ export async function openLab() {
 function remember(isJump) {
   if (!session.run || isLesson()) return
   const { query } = route()
+  if (session.isMap) query.set('map', '1')
+  else query.delete('map')
   query.set('t', String(session.now))
   query.set('script', packed(session.run.sight.script))
   const hash = `${ownHash().split('?')[0]}?${query}`
@@ -46,7 +48,8 @@ function remember(isJump) {
   writeAddress(hash, isNew, { leg })
 }
 
-export const addressOfRun = () => (session.run ? labAddress(session.run.sight.script, session.now) : '#/lab')
+export const addressOfRun = () =>
+  session.run ? labAddress(session.run.sight.script, session.now, session.isMap) : '#/lab'
 
 function moved() {
   if (isLesson()) return session.pause()

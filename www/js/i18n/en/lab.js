@@ -55,6 +55,7 @@ export default {
   'lab.limit.time': 'A run ends after five minutes. Go back in time, or start a new run.',
   'lab.limit.records': 'A run ends at 5,000 records. Go back in time, or start a new run.',
   'lab.limit.facts': "This run can't hold any more events. Go back in time, or start a new run.",
+  'lab.brokers': 'Brokers',
   'lab.picture': 'The cluster in run',
   'lab.storage': 'storage',
   'lab.metadata': 'the metadata log',

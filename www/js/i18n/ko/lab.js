@@ -54,6 +54,7 @@ export default {
   'lab.limit.time': '실행은 5분에서 끝납니다. 시간을 되돌리거나 새 실행을 시작하세요.',
   'lab.limit.records': '실행은 레코드 5,000개에서 끝납니다. 시간을 되돌리거나 새 실행을 시작하세요.',
   'lab.limit.facts': '이 실행에는 이벤트를 더 담을 수 없습니다. 시간을 되돌리거나 새 실행을 시작하세요.',
+  'lab.brokers': '브로커',
   'lab.picture': '클러스터 그림, 실행',
   'lab.storage': '저장소',
   'lab.metadata': '메타데이터 로그',

@@ -20,7 +20,7 @@ import { outputWords } from './words.js'
 /** @typedef {import('../../lab/session.js').Run} Run */
 
 class Bench extends Part {
-  static properties = { layers: { attribute: false }, isPlain: { attribute: false } }
+  static properties = { layers: { attribute: false }, isPlain: { attribute: false }, isMap: { attribute: false } }
   /** True if the reader may give commands. */ isFree = false
   /** False if the page shows the clock elsewhere. */ hasClock = true
   /** What the panel was drawn from. It changes less often than the picture. @type {unknown[]} */ #drawn = []
@@ -31,6 +31,16 @@ class Bench extends Part {
     super()
     /** @type {import('../../lab/types.js').Layer[]} */ this.layers = ['copies']
     /** True in a lesson: the picture comes first, and the lesson's menu opens the panels. */ this.isPlain = false
+    /** True if the map takes the place of the picture. */ this.isMap = false
+  }
+
+  /** @param {Map<string, unknown>} changed */
+  willUpdate(changed) {
+    if (changed.has('isMap') && this.isMap)
+      import('./map.js').then(
+        () => this.requestUpdate(),
+        (error) => this.session.fail(error),
+      )
   }
 
   render() {
@@ -67,8 +77,8 @@ class Bench extends Part {
       <section class="bench-panel" aria-label=${t('lab.panels')}>
         <div class="bench-bar">
           <div class="bench-tabs">${panels.map(tab)}</div>
-          ${this.#paging(run)}
-          ${this.isFree ? layerSwitches(this.layers, (layers) => (this.layers = layers), queuePart?.layersOf(run.sight.script)) : ''}
+          ${this.isMap ? '' : this.#paging(run)}
+          ${this.isFree && !this.isMap ? layerSwitches(this.layers, (layers) => (this.layers = layers), queuePart?.layersOf(run.sight.script)) : ''}
         </div>
         ${content(true)}
       </section>`
@@ -116,9 +126,14 @@ class Bench extends Part {
         @room=${(/** @type {CustomEvent} */ { detail }) => session.lookAt({ cells: detail })}
       ></tabmq-picture>`
     const { layers, isFree } = this
+    // A part needs its session from the start, so it must be defined before it is made.
+    const map = () =>
+      customElements.get('tabmq-lab-map') ? html`<tabmq-lab-map .session=${session} .run=${run}></tabmq-lab-map>` : ''
+    const picture = () =>
+      hasQueues(run.sight.script) ? queuePart?.pictures({ session, run, layers, isFree, pick }, ofLog) : ofLog()
     return html`<section aria-label="${t('lab.picture')} ${run.name}" @open-message=${open}>
       ${session.runs.length > 1 ? html`<h2>${t('lab.run', { name: run.name })}</h2>` : ''}
-      ${hasQueues(run.sight.script) ? queuePart?.pictures({ session, run, layers, isFree, pick }, ofLog) : ofLog()}
+      ${this.isMap ? map() : picture()}
     </section>`
   }
 

@@ -32,8 +32,8 @@ class Lab extends Part {
     this.query = new URLSearchParams()
     if (isSource) return
     this.session.remember = (isJump) => {
-      const { run, now } = this.session
-      if (run && route().name === 'lab') writeAddress(labAddress(run.sight.script, now), isJump)
+      const { run, now, isMap } = this.session
+      if (run && route().name === 'lab') writeAddress(labAddress(run.sight.script, now, isMap), isJump)
     }
   }
 
@@ -63,13 +63,14 @@ class Lab extends Part {
     </p>`
     return html`<div class="head lab-head">
         <h1>${t('nav.lab')}</h1>
-        ${run ? this.#tools(run.sight) : ''}
+        ${run ? [this.#views(), this.#tools(run.sight)] : ''}
       </div>
       ${
         run
           ? html`<tabmq-bench
                 .session=${this.session}
                 .isFree=${true}
+                .isMap=${this.session.isMap}
                 .layers=${guard([this.#linked], () => ['copies', ...this.#linked])}
               ></tabmq-bench
               >${this.#files(run.sight, again)}`
@@ -82,6 +83,20 @@ class Lab extends Part {
   /** @returns {import('../../lab/types.js').Layer[]} */
   #layers() {
     return Object(this.querySelector('tabmq-bench')).layers ?? []
+  }
+
+  #views() {
+    const { session } = this
+    const button = (/** @type {boolean} */ isMap, /** @type {string} */ label) =>
+      html`<button
+        type="button"
+        data-view=${isMap ? 'map' : 'brokers'}
+        aria-pressed=${isMap === session.isMap}
+        @click=${() => session.showMap(isMap)}
+      >
+        ${label}
+      </button>`
+    return html`<div class="bench-tabs lab-views">${button(false, t('lab.brokers'))}${button(true, t('nav.map'))}</div>`
   }
 
   /** @param {Sight} sight */
@@ -129,7 +144,7 @@ class Lab extends Part {
           : ''
       }
       <tabmq-present
-        .hash=${() => labAddress(sight.script, session.now).replace('?', `?${layersQuery(this.#layers())}`)}
+        .hash=${() => labAddress(sight.script, session.now, session.isMap).replace('?', `?${layersQuery(this.#layers())}`)}
       ></tabmq-present>
     </div>`
   }

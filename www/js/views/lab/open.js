@@ -2,7 +2,7 @@
 import { html } from 'lit'
 import { addTexts, reasonOf, t } from '../../i18n/index.js'
 import { openDialog } from '../../kit/dialog.js'
-import { navigate } from '../../kit/router.js'
+import { navigate, route } from '../../kit/router.js'
 import { packed } from '../../lab/address.js'
 import { session } from '../../lab/free-play.js'
 import { SOURCES_AT, scriptOf } from '../../setups/lab-script.js'
@@ -22,7 +22,9 @@ export async function openInLab(scenario) {
   const prepare = async () => {
     await session.workingEngine().loadRules()
     const { script, notes } = scriptOf(scenario)
-    const address = `#/lab?script=${packed(await tried(script))}`
+    // Without a source, the reader needs the picture's button for one.
+    const isMap = route().name === 'map' && !notes.includes(t('labSetup.noSource'))
+    const address = `#/lab?${isMap ? 'map=1&' : ''}script=${packed(await tried(script))}`
     body = html`<p>${t('labSetup.lead')}</p>
       ${notes.slice(0, NOTES_MAX).map((note) => html`<p class="note">${note}</p>`)}
       ${notes.length > NOTES_MAX ? html`<p>${t('lab.compare.more', { count: notes.length - NOTES_MAX })}</p>` : ''}

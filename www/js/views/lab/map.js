@@ -1,0 +1,107 @@
+// A run of free play as the map of its services. A click on a card shows its details below, as in the picture.
+import { html } from 'lit'
+import { addTexts, number, t } from '../../i18n/index.js'
+import { stylesReady, useStyles } from '../../kit/styles.js'
+import { isSame } from '../../setups/lab-services.js'
+import { cards, drawing } from '../map/cards.js'
+import { Layouts } from '../map/layout.js'
+import { finding, linesOf } from '../map/words.js'
+import { Part } from './part.js'
+import { Survey } from './survey.js'
+
+useStyles('../map/map.css', import.meta.url)
+await Promise.all([addTexts('map'), addTexts('lab-setup'), stylesReady()])
+
+/** @typedef {import('../map/types.js').Node} Node @typedef {import('../../lab/types.js').Selection} Selection */
+
+class LabMap extends Part {
+  static properties = { run: { attribute: false }, room: { state: true } }
+  #layouts = new Layouts()
+  /** The ledger of the last drawing. @type {unknown} */ #ledger
+
+  constructor() {
+    super()
+    /** @type {import('../../lab/session.js').Run | null} */ this.run = null
+    /** The width, in rem. */ this.room = 80
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    const rem = () => parseFloat(getComputedStyle(document.documentElement).fontSize)
+    const measure = () => (this.room = (this.clientWidth - 2) / rem())
+    const sizes = new ResizeObserver(() => requestAnimationFrame(() => this.isConnected && measure()))
+    sizes.observe(this)
+    measure()
+    this.own(() => sizes.disconnect())
+  }
+
+  /** While the clock runs, the ledger is fetched less often than the scene, and all figures must be of one time. */
+  shouldUpdate() {
+    return !this.session.isPlaying || !this.hasUpdated || this.run?.sight.ledger !== this.#ledger
+  }
+
+  render() {
+    const { session, run } = this
+    if (!run) return ''
+    this.#ledger = run.sight.ledger
+    const { graph, parts, lost } = new Survey(run.sight)
+    const all = [...graph.nodes.values()]
+    const isLinked = (/** @type {Node} */ { ins, outs, kind }) => kind === 'service' || ins.length + outs.length > 0
+    const [nodes, spare] = [all.filter(isLinked), all.filter((node) => !isLinked(node))]
+    const edges = [...graph.edges.values()]
+    const isSelected = (/** @type {{ selection: Selection }} */ { selection }) =>
+      run === session.run && isSame(selection, session.focus.selection)
+    const picked = all.find((node) => parts.get(node)?.some(isSelected))
+    const pick = (/** @type {Node} */ node) =>
+      this.#select(node === picked ? null : (parts.get(node)?.[0].selection ?? null))
+    const context = { pick, picked: picked?.id ?? '', canBuild: false }
+    const choices = (picked && parts.get(picked)) ?? []
+    const losses = [...lost].map(([figure, count]) => `${t(`lab.figure.${figure}`)} ${number(count)}`)
+    return html`<div class="map-canvas ${session.isPlaying ? '' : 'still'}">
+      <p class="map-sentence" data-sentence>
+        ${outage(run.sight.scene) || finding(graph) || html`<span class="hint">${t('labSetup.map.help')}</span>`}
+      </p>
+      ${losses.length ? html`<p class="lab-map-lost" data-lost>${t('labSetup.map.lost', { figures: losses.join(', ') })}</p>` : ''}
+      <div class="map-scroll">
+        ${drawing(nodes, edges, this.#layouts.fit(nodes, edges, this.room, { linesOf }), context)}
+      </div>
+      ${
+        spare.length
+          ? html`<section class="map-spare">
+              <h2>${t('map.spare')}</h2>
+              ${cards(spare, context)}
+            </section>`
+          : ''
+      }
+      <div class="bench-tabs">
+        ${(choices.length > 1 ? choices : []).map(
+          (part) =>
+            html`<button
+              type="button"
+              class="small"
+              data-part=${part.name}
+              aria-pressed=${isSelected(part)}
+              @click=${() => this.#select(part.selection)}
+            >
+              ${part.name}
+            </button>`,
+        )}
+      </div>
+    </div>`
+  }
+
+  /** @param {Selection | null} selection */
+  async #select(selection) {
+    const { session, run } = this
+    if (run && run !== session.run) await session.choose(run)
+    await session.select(selection)
+  }
+}
+customElements.define('tabmq-lab-map', LabMap)
+
+/** The map has no brokers, so it says when they hold messages up; otherwise ''. @param {import('../../lab/types.js').Scene} scene */
+function outage({ brokers, queues }) {
+  if (queues?.state === 'killed' || queues?.state === 'frozen') return t(`labSetup.map.${queues.state}`)
+  const down = brokers.filter(({ state }) => !['running', 'removed'].includes(state)).map(({ id }) => id)
+  return down.length ? t('labSetup.map.down', { count: down.length, ids: down.join(', ') }) : ''
+}
