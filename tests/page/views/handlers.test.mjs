@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setLanguage } from '../../../www/js/i18n/index.js'
 import { systemsOf } from '../../../www/js/presets/systems.js'
-import { encode } from '../../../www/js/setups/scenario.js'
+import { encode, withHandlers } from '../../../www/js/setups/scenario.js'
 import { samplesOf } from '../../docs/pages.mjs'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../support/page.mjs'
@@ -88,6 +88,8 @@ test('the handlers of a link run only after a click', { timeout: 180_000 }, asyn
   /** @param {'kafka' | 'rabbitmq' | 'activemq'} broker */
   async function open(broker, preset, action) {
     const { scenario } = systemsOf(broker).find(({ id }) => id === preset)
+    // The page trusts the texts of its own presets.
+    for (const service of withHandlers(scenario)) service.handler += '\n// From a stranger.'
     const page = await browser.context.newPage()
     await page.goto(`${site.url}/?lang=en#/play?view=map&scenario=${encode({ ...scenario, brokers: 1 })}`)
     await says(page, 'dialog', /state\[/)
@@ -103,7 +105,15 @@ test('the handlers of a link run only after a click', { timeout: 180_000 }, asyn
     for (const { name } of await system.list()) await system.start(name)
     await until('orders wait', async () => (await system.counts()).waiting > 2)
     assert.deepEqual([await stateOf(system, 'saga'), (await system.status('saga')).needsConsent], [{}, true])
-    for (const name of ['saga', 'payment', 'shipping']) await system.allow(name)
+    for (const values of [{ workMs: '1' }, { handler: `${(await system.get('saga')).handler}\n// Mine.` }]) {
+      await edit(page, 'kafka', await system.get('saga'))
+      await submit(page, values)
+      assert.equal((await system.status('saga')).needsConsent, true)
+    }
+    for (const name of ['saga', 'payment', 'shipping']) {
+      await edit(page, 'kafka', await system.get(name))
+      await submit(page, { isTrusted: true })
+    }
     await becomes(
       async () => Object.values(await stateOf(system, 'saga')).slice(0, 3),
       ['shipped', 'shipped', 'refunded'],

@@ -18,6 +18,9 @@ export function allowHandlers(services) {
   for (const { handler } of services) if (handler) allowed.add(handler)
 }
 
+/** @param {string} [text] */
+export const needsConsent = (text = '') => text !== '' && !allowed.has(text)
+
 export class Handler {
   #text = ''
   #changed
@@ -37,7 +40,7 @@ export class Handler {
   }
 
   get needsConsent() {
-    return this.#text !== '' && !allowed.has(this.#text)
+    return needsConsent(this.#text)
   }
 
   get error() {

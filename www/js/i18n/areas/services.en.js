@@ -41,8 +41,8 @@ export default {
   'handler.start.once': 'Ignore duplicates',
   'handler.hint':
     'message has text, json, key and id, and input is where it came from. state is the service’s database. To fail the attempt, throw.',
-  'handler.consent':
-    'This handler came with a link or a file. It runs once you save it, with access to this site’s data.',
+  'handler.consent': 'This handler came with a link or a file. It would have access to this site’s data.',
+  'handler.trust': 'I trust this handler. Run it.',
   'handler.error.output': 'The service has no output “{name}”.',
   'handler.error.key': 'A key can have at most {max} bytes.',
   'handler.error.state': 'The value of “{name}” in state has more than {max} characters.',

@@ -40,8 +40,8 @@ export default {
   'handler.start.once': '중복 무시',
   'handler.hint':
     'message에는 text, json, key, id가 있고 input은 메시지가 온 곳입니다. state는 서비스의 데이터베이스입니다. 예외를 던지면 시도가 실패합니다.',
-  'handler.consent':
-    '링크나 파일에 들어 있던 핸들러입니다. 저장하면 실행되며, 이 사이트의 데이터에 접근할 수 있습니다.',
+  'handler.consent': '링크나 파일에 들어 있던 핸들러입니다. 실행하면 이 사이트의 데이터에 접근할 수 있습니다.',
+  'handler.trust': '이 핸들러를 믿고 실행합니다',
   'handler.error.output': '서비스에 “{name}” 출력이 없습니다.',
   'handler.error.key': '키는 최대 {max}바이트입니다.',
   'handler.error.state': 'state의 “{name}” 값이 {max}자를 넘습니다.',

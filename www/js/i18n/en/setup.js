@@ -26,7 +26,7 @@ export default {
   'setup.deadCycle': '{name} would get its own dead letters back. Change its inputs, or turn off its dead letters.',
   'setup.twice': 'Two services have the name “{name}”.',
   'setup.hidden': 'It contains an invisible control character.',
-  'handler.waits': 'Its handler runs only once you have read and saved it in its settings.',
+  'handler.waits': 'Its handler runs only once you have read and allowed it in its settings.',
   'handler.fails': 'Its handler failed: {reason}',
   'handler.failsAt': 'Its handler failed in line {line}: {reason}',
   'service.rejectsAgain': '{name} was stopped, because it keeps rejecting dead letters. They may be in a cycle.',

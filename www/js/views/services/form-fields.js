@@ -38,6 +38,8 @@ export function fieldsOf(broker, before, values, role) {
   const { reads, writes } = role
   const [isSource, works] = [writes && !reads, reads && values.ack !== 'manual']
   const decides = reads && Boolean(values.handler?.trim())
+  // Not every browser lets the field grow, and no line of a stranger's handler may be out of sight.
+  const rows = Math.max(6, before.handler?.split('\n').length ?? 0)
   const fails = decides || (works && decimal(values.failureRate ?? '') > 0)
   const rounded = (/** @type {number} */ value) => String(Number(value.toPrecision(7)))
   const unlimited = (/** @type {number} */ value) => ({
@@ -55,7 +57,7 @@ export function fieldsOf(broker, before, values, role) {
     ]),
     ...inRow('retry', 'retry', [number('retries', fails), number('delayMs', fails), check('deadLetters', fails)]),
     ...inRow('handler', undefined, [
-      { name: 'handler', when: reads, type: 'textarea', mono: true, rows: 6, shown: before.handler ?? '' },
+      { name: 'handler', when: reads, type: 'textarea', mono: true, rows, shown: before.handler ?? '' },
     ]),
     ...inRow('message', undefined, [
       {

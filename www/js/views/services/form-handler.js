@@ -2,7 +2,7 @@
 import { html } from 'lit'
 import { js } from '../../commands/quoting.js'
 import { t } from '../../i18n/index.js'
-import { openWhen } from '../../kit/field.js'
+import { field, openWhen } from '../../kit/field.js'
 import { HANDLER_HEAD } from '../../services/model.js'
 
 /** @typedef {{ inputs: string[], outputs: string[] }} Names as a handler knows them */
@@ -42,9 +42,9 @@ const chosen = new WeakMap()
 
 /**
  * @param {import('../../kit/field.js').Form} form @param {unknown} editor
- * @param {Names & { isOpen: boolean, status?: import('../../services/types.js').Status }} facts
+ * @param {Names & { isOpen: boolean, isForeign: boolean, status?: import('../../services/types.js').Status }} facts
  */
-export function handlerView(form, editor, { isOpen, status, ...names }) {
+export function handlerView(form, editor, { isOpen, isForeign, status, ...names }) {
   const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) => {
     const last = chosen.get(form)
     const written = last && last.text === form.values.handler ? last.written : form.values.handler.trim()
@@ -52,7 +52,7 @@ export function handlerView(form, editor, { isOpen, status, ...names }) {
     chosen.set(form, { text, written })
     form.set('handler', text)
   }
-  const trouble = status?.needsConsent ? t('handler.consent') : status?.handlerError && status.failure
+  const trouble = isForeign ? t('handler.consent') : status?.handlerError && status.failure
   return html`<details class="service-part service-handler" data-more="handler" ${openWhen(isOpen)}>
     <summary>${t('handler.title')}</summary>
     <div class="field select">
@@ -63,6 +63,7 @@ export function handlerView(form, editor, { isOpen, status, ...names }) {
       </select>
     </div>
     ${editor} ${trouble ? html`<p class="bad" data-handler-trouble>${trouble}</p>` : ''}
+    ${isForeign ? field(form, 'isTrusted', { type: 'checkbox', label: t('handler.trust') }) : ''}
     <p class="hint">
       <code>${HANDLER_HEAD} … }</code><br />
       <code>send(${names.outputs.map((name) => js(name)).join(' | ') || 'output'}, body, { key, routingKey })</code

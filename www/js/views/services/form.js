@@ -9,7 +9,7 @@ import { stylesReady, useStyles } from '../../kit/styles.js'
 import { actionOf } from '../../work/specs.js'
 import { checkService, defaultText, defaultsOf } from '../../services/check.js'
 import { SetupError } from '../../services/checks.js'
-import { allowHandlers } from '../../services/handler.js'
+import { allowHandlers, needsConsent } from '../../services/handler.js'
 import { plainWarning } from '../schemas/plain-warning.js'
 import { fieldView, fieldsOf, readField } from './form-fields.js'
 import { handlerView } from './form-handler.js'
@@ -39,6 +39,8 @@ export async function openServiceForm({ broker, service: draft = {}, submit, fie
       options: { ...defaults.options, ...careful, ...defined(draft.options ?? {}) },
     })
   )
+  // Saving another field, or a small edit, is no consent to a stranger's handler.
+  const isForeign = needsConsent(before.handler)
   const known = given.places ?? (await system?.registry.places(system.vhost).catch(() => [])) ?? []
   const [inputs, outputs] = /** @type {const} */ (['input', 'output']).map(
     (side) => new PlaceRows(broker, side, before[`${side}s`], known),
@@ -117,6 +119,7 @@ export async function openServiceForm({ broker, service: draft = {}, submit, fie
               inputs: inputs.aliases(values),
               outputs: outputs.aliases(values),
               isOpen: Boolean(before.handler),
+              isForeign,
               status: isNew || values.handler !== before.handler ? undefined : system?.status(before.name),
             })
           : ''
@@ -130,7 +133,7 @@ export async function openServiceForm({ broker, service: draft = {}, submit, fie
   /** @param {Values} values */
   async function work(values) {
     const service = serviceOf(values)
-    allowHandlers([service])
+    if (!isForeign || values.isTrusted) allowHandlers([service])
     if (submit) await submit(service)
     return !system || (await store(system, service, isNew ? null : before.name)) ? service : undefined
   }
