@@ -148,6 +148,19 @@ test('saved programs do what their setups say', { timeout: 240_000 }, async (t) 
       await program.prints('lead failed attempt 1', 'end received mine\n5', 'clerk received mine\n5')
     })
 
+  await t.test('a retry returns the dead letters of an amqplib program to their input', async (t) => {
+    const inputs = [{ kind: 'queue', name: 'in' }]
+    const services = [
+      { name: 'source', outputs: inputs, count: 1, text: 'order' },
+      { name: 'broken', inputs, failureRate: 1, retry: { retries: 1, delayMs: 10 } },
+    ]
+    const source = amqplibProgram(scenarioOf({ rabbitmq: [{ services }] }).rabbitmq[0])
+    const program = await runProgram(t, source, { ...env, AMQP_URL: await addVhost('retried') })
+    await program.prints('broken gave up order')
+    await api('POST', 'tabmq/queues/retried/broken.dlq/retry', {})
+    await becomes(() => program.printed.out.split('broken gave up order').length - 1, 2)
+  })
+
   await t.test('a program fills in a text as the page does', () => {
     for (const text of ['', '{n}{n}', '{body}{n}', '{차|a b|1}{n}', '{"a":{n}}{x}{|}', TEXT])
       assert.equal(

@@ -17,7 +17,7 @@ const PASSWORD = crypto.getRandomValues(new Uint32Array(4)).join('')
 const LOGINS_MAX = 4
 const [TRANSIENT, PERSISTENT] = [1, 2]
 /** These headers belong to one delivery, or would route a copy to further queues. */
-const NOT_COPIED = /^(x-tabmq-id|tabmq_attempt|CC|x-(first|last)-death-.*)$/
+const NOT_COPIED = ['x-tabmq-id', 'tabmq_attempt', 'CC']
 
 /** The permissions that are being granted, by virtual host. @type {Map<string, Promise<unknown>>} */
 const granting = new Map()
@@ -129,7 +129,7 @@ function receivedOf(channel, store, source, message) {
     correlationId: correlationId ?? '',
     reply: replyTo ? reply : null,
     copyTo(queue, retry) {
-      const kept = Object.entries(headers ?? {}).filter(([name]) => !NOT_COPIED.test(name))
+      const kept = Object.entries(headers ?? {}).filter(([name]) => !NOT_COPIED.includes(name))
       const added = retry ? { tabmq_attempt: String(retry.attempt) } : { 'x-death': deathsIn(message, source) }
       return store(queue, /** @type {Uint8Array | null} */ (message.body), {
         ...message.properties,

@@ -16,6 +16,15 @@ const PUBLISH = [
   '}',
 ]
 
+const DEATHS = [
+  '// The x-death of a dead letter. It names the queue in which the message has failed, so that a retry can return it there.',
+  'function deaths({ fields: { exchange, routingKey }, properties }, queue) {',
+  "  const time = { '!': 'timestamp', value: Math.floor(Date.now() / 1000) }",
+  "  const earlier = (properties.headers?.['x-death'] ?? []).filter((death) => death.queue !== queue)",
+  "  return [{ count: 1, reason: 'rejected', queue, time, exchange, 'routing-keys': [routingKey] }, ...earlier]",
+  '}',
+]
+
 /** @param {Setup} setup */
 export function amqplibProgram(setup) {
   const definitions = withPlaces(setup)
@@ -92,17 +101,22 @@ function consumer(service, all) {
   const { inputs, outputs, retry, options } = service
   const ack = options.ack !== 'auto' && 'channel.ack(message)'
   const dead = deadLettersOf('rabbitmq', service)
-  /** @param {string} queue @param {string} attempt @param {string} expiration */
-  const moveTo = (queue, attempt, expiration) => [
-    `const copy = { ...message.properties, expiration: ${expiration}, headers: { ...headers, tabmq_attempt: ${attempt} } }`,
+  /** @param {string} queue @param {string} added headers @param {string} expiration */
+  const moveTo = (queue, added, expiration) => [
+    `const copy = { ...message.properties, expiration: ${expiration}, headers: { ...headers, ${added} } }`,
     `await publish(channel, '', ${queue}, message.content, copy)`,
     ack,
   ]
-  const giveUp = dead ? moveTo(literal(dead.name), 'undefined', 'undefined') : [ack && 'channel.reject(message, false)']
+  if (dead) all.helpers.add(DEATHS)
+  /** @param {string} queue */
+  const giveUp = (queue) =>
+    dead
+      ? moveTo(literal(dead.name), `tabmq_attempt: undefined, 'x-death': deaths(message, ${queue})`, 'undefined')
+      : [ack && 'channel.reject(message, false)']
   /** @param {string} queue */
   const retryLater = (queue) => [
     '// When the copy expires, the retry queue dead-letters it back. Later messages overtake it meanwhile.',
-    moveTo(`${queue} + '.retry'`, 'String(attempt + 1)', String(retry.delayMs)),
+    moveTo(`${queue} + '.retry'`, 'tabmq_attempt: String(attempt + 1)', String(retry.delayMs)),
   ]
   const isAnswering = options.reply !== null
   const read = [
@@ -120,7 +134,7 @@ function consumer(service, all) {
         'const body = message.content.toString()',
         "log(name, 'received', body)",
         decision && inputs.length > 1 && `const place = ${place}`,
-        work(service, giveUp, { ...how, decision }),
+        work(service, giveUp(queue), { ...how, decision }),
         all.results(service, { key: "headers['tabmq_key']", correlationId: 'correlationId' }, sender),
         options.reply !== null && [
           'const caller = message.properties.replyTo',
