@@ -6,6 +6,7 @@ import { pack } from '../../www/js/formats/packed-text.js'
 import { setLanguage } from '../../www/js/i18n/index.js'
 import { presetsOf } from '../../www/js/presets/scenarios.js'
 import { messageOf } from '../../www/js/services/messages.js'
+import { fill } from '../../www/js/services/model.js'
 import { isHeavy, withClientsStopped } from '../../www/js/views/share/load.js'
 import { FILE_MAX, decode, encode, fileOf, parseFile, read, seal } from '../../www/js/setups/scenario.js'
 import { inWords } from '../../www/js/views/share/words.js'
@@ -71,6 +72,24 @@ test('a setup has version 5 only if it has a handler, which can hide nothing', (
     assert.equal(decode(encode(setupWith(handler))).scenario.services[0].handler, handler.trim() || undefined)
   }
   for (const hidden of '\u2028\u202e\r') assert.throws(() => setupWith(`// a${hidden}run()`), /invisible/)
+})
+
+test('only version 5 fills in a routing key, and older setups still send theirs as it is', () => {
+  const routingKey = '{a|b}.{n}'
+  const services = [{ name: 'a', outputs: [{ kind: 'exchange', name: 'x', routingKey }] }]
+  const json = { brokers: 1, rabbitmq: [{ services }] }
+  const sent = ({ scenario }) => fill(scenario.rabbitmq[0].services[0].outputs[0].routingKey, 2)
+  assert.match(encode(scenarioOf(json)), /^5\./)
+  assert.equal(sent(decode(encode(scenarioOf(json)))), 'b.2')
+  const file = fileOf(scenarioOf(json))
+  assert.equal(sent(parseFile(file)), 'b.2')
+  const producers = [{ name: 'a', message: { exchange: 'x', key: routingKey, text: 'hi' } }]
+  for (const old of [
+    decode(linkOf(json)),
+    decode(seal(JSON.stringify({ brokers: 1, rabbitmq: [{ producers }] }), 3)),
+    parseFile(file.replace('"version": 5', '"version": 4')),
+  ])
+    assert.deepEqual([sent(old), sent(decode(encode(old.scenario)))], [routingKey, routingKey])
 })
 
 test('the producers of older links fill in only the number, also after they were saved as services', () => {

@@ -7,7 +7,7 @@ import { read } from '../../../www/js/setups/scenario.js'
 import { systemOf } from '../../../www/js/setups/translate-flows.js'
 import { translate } from '../../../www/js/setups/translate.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { becomes, openPage } from '../../support/page.mjs'
+import { becomes, openPage, ready } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
 import { services } from '../services.mjs'
 import { api } from './queue-tools.mjs'
@@ -220,5 +220,37 @@ test('the balance gives each message one fate', { timeout: 280_000 }, async (t) 
     await becomes(() => lossesOf(kafka), ['endless runaway 1'])
     assert.deepEqual(await fates(kafka), { ...none, lost: 1 })
     assert.equal((await kafka.status('endless')).state, 'running')
+  })
+
+  await t.test("what an app's consumer takes in a service's group is not lost", async () => {
+    await clear(null)
+    const [kafka, places] = [services(page), [{ name: 'shared' }]]
+    await kafka.put({ name: 'team', inputs: places, running: false })
+    await kafka.put({ name: 'feed', outputs: places, count: 5, rate: 500 })
+    await page.evaluate(async () => {
+      const consumer = globalThis.tabmq.kafka.consumer({ groupId: 'team' })
+      await consumer.subscribe({ topics: ['shared'], fromBeginning: true })
+      await consumer.run({ eachMessage: async () => {} })
+    })
+    await becomes(() => fates(kafka), { ...none, completed: 5 })
+    assert.deepEqual(await kafka.losses(), [])
+  })
+
+  await t.test('a routing key that 0.5.0 has saved is sent as it is, also after it was saved again', async () => {
+    const routingKey = '{a|b}.{n}'
+    const [rabbit, stored] = [services(page, 'rabbitmq'), 'tabmq.clients/playground/rabbitmq']
+    const service = { name: 'old', count: 1, outputs: [{ kind: 'exchange', name: 'amq.direct', routingKey }] }
+    await api(page, 'PUT', 'queues/play/literal', { durable: true })
+    await api(page, 'POST', 'bindings/play/e/amq.direct/q/literal', { routing_key: routingKey })
+    const saved = JSON.stringify({ version: 2, services: [{ vhost: 'play', service }] })
+    await page.evaluate(([key, text]) => localStorage.setItem(key, text), [stored, saved])
+    for (const count of [1, 2]) {
+      await page.reload()
+      await ready(page)
+      await rabbit.start('old')
+      await becomes(async () => (await rabbit.status('old')).isFinished, true)
+      assert.equal((await bodiesIn(page, 'rabbitmq', 'literal')).length, count)
+      assert.equal(await page.evaluate((key) => JSON.parse(localStorage[key]).version, stored), 3)
+    }
   })
 })

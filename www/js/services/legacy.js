@@ -1,7 +1,7 @@
-// Turns the clients of links up to version 3, and of localStorage's version 1, into services.
+// Turns what earlier releases have stored into today's services. Links up to version 3, and localStorage's version 1, had clients.
 import { checkService } from './check.js'
-import { LIMITS, list, object, text, whole } from './checks.js'
-import { asTemplate, numbered } from './model.js'
+import { LIMITS, byteLength, list, object, text, whole } from './checks.js'
+import { asTemplate, hasBlanks, numbered } from './model.js'
 
 /** @typedef {Record<string, unknown>} Json */
 
@@ -96,6 +96,15 @@ export function fromKafkaClients(clients, taken = []) {
     ),
   )
   return clients.demo ? [...services, named(DEMO, 'demo')] : services
+}
+
+/** Links up to version 4, and localStorage up to version 2, filled in no routing key. @param {import('./types.js').Service} service */
+export function keepRoutingKeys({ outputs }) {
+  for (const output of outputs.filter(hasBlanks)) {
+    const kept = asTemplate(output.routingKey ?? '', [])
+    // A longer key would keep the whole setup from opening.
+    if (byteLength(kept) <= LIMITS.nameBytes) output.routingKey = kept
+  }
 }
 
 /** The fields of a source that repeats a message of Play's form. @param {object} message @returns {import('./types.js').Draft} */

@@ -81,6 +81,12 @@ export function fill(template, n, body = '{body}') {
   })
 }
 
+/** True if an output's routing key has something to fill in. @param {Place} output */
+export const hasBlanks = ({ routingKey = '' }) => fill(routingKey, 1) !== routingKey
+
+/** True if 0.5.0 would send something else for it, so that it is stored in a newer format. @param {Service} service */
+export const needsNewFormat = ({ handler, outputs }) => Boolean(handler) || outputs.some(hasBlanks)
+
 /**
  * A template with which a source sends this text, in every release that has templates. There is no escape, so a choice
  * between equal letters breaks each blank up: `{a|b}` becomes `{{a|a}|b}`.

@@ -8,7 +8,8 @@ import { TabLock } from '../state/tab-lock.js'
 import { checkService } from './check.js'
 import { LIMITS, flag, list, name, record, text } from './checks.js'
 import { allowHandlers } from './handler.js'
-import { isLight, isSource } from './model.js'
+import { keepRoutingKeys } from './legacy.js'
+import { isLight, isSource, needsNewFormat } from './model.js'
 import { System } from './system.js'
 
 /**
@@ -16,7 +17,7 @@ import { System } from './system.js'
  * @typedef {Record<string, unknown>} Json
  */
 
-/** Version 1 had consumers and producers. Without handlers, version 2 is written. */
+/** Version 1 had consumers and producers. Version 2 is written unless a service needs more. */
 const VERSION = 3
 /** A handler's state is saved at this interval in ms, and when the page is left. */
 const STATE_EVERY_MS = 1000
@@ -144,6 +145,7 @@ export class Registry extends Notifier {
       const [service, system] = [checkService(this.broker, given), this.system(String(vhost))]
       if (typeof vhost !== 'string' || system.get(service.name) || system.instances.length >= LIMITS.allInstances)
         throw new TypeError()
+      if (Number(saved?.version) < VERSION) keepRoutingKeys(service)
       // A reload must be a way out of too much load, and a source with a count would send its messages twice.
       service.running &&= app.isPlayground && isLight([...started, service]) && !(isSource(service) && service.count)
       const rows = savedState(state, '').toReversed()
@@ -173,7 +175,7 @@ export class Registry extends Notifier {
       })),
     )
     this.isNew = false
-    const version = services.some(({ service }) => service?.handler) ? VERSION : 2
+    const version = services.some(({ service }) => service && needsNewFormat(service)) ? VERSION : 2
     const isWritten = this.saved.write({ version, services, ...this.extras })
     this.changed()
     return isWritten

@@ -9,20 +9,21 @@
 // RabbitMQ's Play shows the virtual host of the first setup. The setups are those of queues/types.d.ts. Up to version 3, there
 // were other kinds of clients instead of services, which services/legacy.js reads.
 //
-// Services and Kafka's lists leave out default values. A link has `4.` (the version, or `5.` with handlers), the JSON deflated in base64url, and a
-// checksum of that, which versions 1 and 2 lack. It comes after `#`, so that no server sees it. A file has the JSON with
-// `format` and `version`.
+// Services and Kafka's lists leave out default values. A link has `4.` (the version, or `5.` if a service needs it),
+// the JSON deflated in base64url, and a checksum of that, which versions 1 and 2 lack. It comes after `#`, so that no server
+// sees it. A file has the JSON with `format` and `version`.
 import { isLong, parseExact } from '../formats/exact-json.js'
 import { pack, unpack } from '../formats/packed-text.js'
 import { checkSetup } from '../queues/setup-check.js'
 import { briefService, checkServices } from '../services/check.js'
-import { KAFKA_LISTS, fromKafkaClients } from '../services/legacy.js'
+import { KAFKA_LISTS, fromKafkaClients, keepRoutingKeys } from '../services/legacy.js'
+import { needsNewFormat } from '../services/model.js'
 import { BROKERS_MAX } from '../state/clusters.js'
 import { isReservedTopic } from '../state/internal-topics.js'
 import { SETUP_FILE } from '../state/visits.js'
 
 const VERSION = 5
-const VERSION_WITHOUT_HANDLERS = 4
+const USUAL_VERSION = 4
 const FIRST_FILE_VERSION = 3
 /** Maximum length of the text in a link that the page makes. Chats and mail programs cut longer addresses. */
 export const TEXT_MAX = 8000
@@ -73,12 +74,15 @@ export class ScenarioError extends Error {
   }
 }
 
-/** The services of all brokers that have a handler. @param {Scenario} scenario */
-export const withHandlers = ({ services, rabbitmq, activemq }) =>
-  [services, ...[...rabbitmq, ...activemq].map((setup) => setup.services)].flat().filter(({ handler }) => handler)
+/** Those of all brokers. @param {Scenario} scenario */
+const servicesIn = ({ services, rabbitmq, activemq }) =>
+  [services, ...[...rabbitmq, ...activemq].map((setup) => setup.services)].flat()
 
 /** @param {Scenario} scenario */
-const versionOf = (scenario) => (withHandlers(scenario).length ? VERSION : VERSION_WITHOUT_HANDLERS)
+export const withHandlers = (scenario) => servicesIn(scenario).filter(({ handler }) => handler)
+
+/** @param {Scenario} scenario */
+const versionOf = (scenario) => (servicesIn(scenario).some(needsNewFormat) ? VERSION : USUAL_VERSION)
 
 /** A scenario without Kafka's default values. @param {Scenario} scenario */
 function briefly(scenario) {
@@ -114,7 +118,7 @@ function checksum(text) {
 }
 
 /** The text of a link with this JSON. @param {string} json */
-export function seal(json, version = VERSION_WITHOUT_HANDLERS) {
+export function seal(json, version = USUAL_VERSION) {
   const packed = pack(json)
   return `${version}.${packed}${checksum(packed)}`
 }
@@ -149,7 +153,7 @@ export function parseFile(text) {
   if (format !== SETUP_FILE.format || !Number.isInteger(version) || version < FIRST_FILE_VERSION)
     throw new ScenarioError('file')
   if (version > VERSION) throw new ScenarioError('version', '', String(version))
-  return read(scenario)
+  return readStored(scenario, version)
 }
 
 /**
@@ -172,7 +176,14 @@ export function decode(text) {
   } catch {
     throw new ScenarioError('json')
   }
-  return read(found)
+  return readStored(found, version)
+}
+
+/** @param {unknown} found @param {number} version */
+function readStored(found, version) {
+  const given = read(found)
+  if (version < VERSION) servicesIn(given.scenario).forEach(keepRoutingKeys)
+  return given
 }
 
 /** Checks the JSON of a scenario, and fills in its defaults. @param {any} found */

@@ -1,5 +1,5 @@
 // Who gets whose messages in a system, whatever its broker.
-import { VIRTUAL, deadLettersOf, fill, groupOf, isSamePlace, retryQueueOf } from '../services/model.js'
+import { VIRTUAL, deadLettersOf, groupOf, hasBlanks, isSamePlace, retryQueueOf } from '../services/model.js'
 
 /**
  * @typedef {import('../services/types.js').Place} Place
@@ -76,7 +76,7 @@ function amqpRouting({ rabbitmq: [setup] }, note) {
 
   /** True if the routing key differs from message to message. @param {Place} output */
   const varies = (output) =>
-    fill(output.routingKey ?? '', 1) !== (output.routingKey ?? '') ||
+    hasBlanks(output) ||
     setup.services.some(
       ({ handler, outputs }) => handler?.includes('routingKey') && outputs.some((one) => isSamePlace(one, output)),
     )

@@ -57,9 +57,12 @@ class KafkaRegistry extends Registry {
     return app.store.userTopics().map((name) => /** @type {const} */ ({ kind: 'topic', name }))
   }
 
-  /** @param {{ list: () => Service[] }} system */
+  /** @param {{ list: () => Service[], instances: { name: string }[] }} system */
   async topology(system) {
-    return topologyOf(system.list())
+    return topologyOf(
+      system.list(),
+      system.instances.map(({ name }) => name),
+    )
   }
 
   /** @param {Service} service */

@@ -10,8 +10,8 @@ export const readsOf = (service) => service.inputs.map(({ name }) => `${name} ${
 /** @param {string} subscription a topic's name has no space */
 const partsOf = (subscription) => subscription.split(/ (.*)/s)
 
-/** @param {Service[]} services @returns {import('../services/types.js').Topology} */
-export const topologyOf = (services) => ({
+/** @param {Service[]} services @param {string[]} clientIds of their instances @returns {import('../services/types.js').Topology} */
+export const topologyOf = (services, clientIds) => ({
   reach(place) {
     const read = [...new Set(readersAmong(services, place).map((one) => `${place.name} ${groupOf(one)}`))]
     return { read, unread: [`${place.name} `], isUnroutable: false }
@@ -27,6 +27,11 @@ export const topologyOf = (services) => ({
       )
     }, 0)
   },
-  endOf: (subscription) => ({ place: { kind: 'topic', name: partsOf(subscription)[0] }, cause: 'removed' }),
+  endOf(subscription) {
+    const [name, group] = partsOf(subscription)
+    // An app's consumer in the same group has committed it.
+    const isShared = app.store.model.groups.get(group)?.members.some(({ clientId }) => !clientIds.includes(clientId))
+    return isShared ? 'completed' : { place: { kind: 'topic', name }, cause: 'removed' }
+  },
   keepsRejected: () => false,
 })
