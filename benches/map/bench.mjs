@@ -22,12 +22,16 @@ export async function measure() {
     await call('watch', SETTLE_MS)
     return call('watch', WATCH_MS)
   }
-  /** @type {Awaited<ReturnType<typeof watch>>[][]} */ const [play, map] = [[], []]
+  /** @type {Awaited<ReturnType<typeof watch>>[][]} */ const [play, map, playHandled, mapHandled] = [[], [], [], []]
   /** @type {number[][]} */ const [heaps, nodes] = [[], []]
   for (const round of rounds(4)) {
     progress(`round ${round}`)
     play.push(await watch('#/play/orders0', '.pic-cell'))
     map.push(await watch('#/map', '.map-service'))
+    await call('useHandlers', true)
+    playHandled.push(await watch('#/play/orders0', '.pic-cell'))
+    mapHandled.push(await watch('#/map', '.map-service'))
+    await call('useHandlers', false)
     await devtools.send('HeapProfiler.collectGarbage')
     heaps.push((await devtools.send('Runtime.getHeapUsage')).usedSize / 1e6)
     nodes.push((await devtools.send('Memory.getDOMCounters')).nodes)
@@ -46,8 +50,16 @@ export async function measure() {
           ratio,
         ),
       ],
+      [
+        `the same, with handlers in ${CHAINS} services`,
+        spread(
+          mapHandled.map(({ frames }, at) => frames / playHandled[at].frames),
+          ratio,
+        ),
+      ],
       ['sent, messages/s', spread(column(map, 'sent'))],
       ['completed, messages/s', spread(column(map, 'completed'))],
+      ['completed with handlers, messages/s', spread(column(mapHandled, 'completed'))],
       ["the page's heap after each round, MB", heaps.map(figure).join('; ')],
       ['DOM nodes of both views after each round', nodes.map(figure).join('; ')],
     ],

@@ -16,6 +16,18 @@ export async function build(chains, rate) {
   await until(() => services.counts().completed)
 }
 
+/** Gives each service in the middle a handler with state, or takes it away. @param {boolean} isWanted */
+export async function useHandlers(isWanted) {
+  const services = await servicesOf('kafka')
+  for (const one of services.list().filter(({ inputs, outputs }) => inputs.length && outputs.length)) {
+    const handler = `state.count = (state.count ?? 0) + 1\nsend('${one.outputs[0].name}', message.text)`
+    const retry = { retries: 0, deadLetters: false }
+    await services.put({ ...one, retry, handler: isWanted ? handler : undefined })
+    await services.allow(one.name)
+  }
+  if (isWanted) await until(() => services.stateOf('payment0').rows.length)
+}
+
 /** Frames and messages per second. @param {number} ms */
 export async function watch(ms) {
   const services = await servicesOf('kafka')

@@ -49,7 +49,7 @@ function manyQueues(count) {
 
 test('a scenario comes back whole from its link and from its file, and so does each preset', () => {
   const presets = /** @type {const} */ (['kafka', 'rabbitmq', 'activemq']).flatMap(presetsOf)
-  assert.equal(presets.length, 13)
+  assert.equal(presets.length, 10)
   for (const scenario of [scenarioOf(ALL), manyQueues(50), ...presets.map((preset) => preset.scenario)]) {
     assert.deepEqual(decode(encode(scenario)), { scenario, unknown: [] })
     assert.deepEqual(parseFile(fileOf(scenario)), { scenario, unknown: [] })

@@ -65,9 +65,8 @@ test(
       await switchTo(page, broker)
       await draws(page, ...shop('queue'))
       await ships(page)
-    }
-    for (const broker of ['kafka', 'rabbitmq', 'activemq'])
       await says(page, `[data-run=${broker}] [data-count=completed]`, /[1-9]/)
+    }
     await says(page, '[data-notes]', /What changed for ActiveMQ/)
     const link = await linkMadeIn(page)
     await page.close()

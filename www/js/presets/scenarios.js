@@ -24,7 +24,6 @@ const forecast = (key, text) => ({ exchange: 'weather', key, text })
 /** By broker and id, in the order of the menu. @type {Record<'kafka' | 'rabbitmq' | 'activemq', Record<string, object>>} */
 const PRESETS = {
   kafka: {
-    empty: { topics: [{ topic: 'canvas', partitions: 3 }], shown: 'canvas' },
     cafe: {
       topics: [{ topic: TOPIC, partitions: 3, configs: CONFIG }],
       services: SERVICES,
@@ -40,7 +39,6 @@ const PRESETS = {
     },
   },
   rabbitmq: {
-    empty: rabbitmq('canvas', {}),
     cafe: { rabbitmq: [CAFE.rabbitmq] },
     hello: rabbitmq(
       'hello-world',
@@ -100,7 +98,6 @@ const PRESETS = {
     ),
   },
   activemq: {
-    empty: { activemq: [{}] },
     cafe: { activemq: [CAFE.activemq] },
   },
 }

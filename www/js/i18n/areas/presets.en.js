@@ -3,7 +3,6 @@ export default {
   'preset.safety.kafka': 'Each preset has a topic of its own, so your other topics stay as they are.',
   'preset.safety.rabbitmq': 'Each preset has a virtual host of its own, so what you have built stays where it is.',
   'preset.safety.activemq': 'If you have built something, you will be asked whether to keep it.',
-  'preset.name.empty': 'Empty canvas',
   'preset.name.cafe': 'Café',
   'preset.name.hello': '1. Hello world',
   'preset.name.work': '2. Work queue',
@@ -23,17 +22,15 @@ export default {
   'preset.system.shop': 'Click payment and stop it. Orders pile up until you start it again, and none is lost.',
   'preset.system.images': 'The resizer can’t keep up. Click it, and add a second and then a third instance.',
   'preset.system.retries':
-    'The mailer often fails, and gives up after three attempts. Run it on each broker to see where invoices get reordered.',
+    'The mailer often fails, and gives up after three attempts. Press Compare to see where invoices get reordered.',
   'preset.system.saga':
     'Shipping refuses pianos, so the saga refunds them. Change the handler of shipping to refuse lamps too.',
   'preset.system.twice':
     'Kill payment and start it again, and it charges an order twice. Then add “Ignore duplicates” to its handler, and try again.',
-  'preset.system.join': 'Stop payment. Orders wait in the state of matcher until their payments arrive.',
+  'preset.system.join': 'Stop payment, and click matcher. Orders wait in its state until their payments arrive.',
   'preset.kafka.tasks':
     'Three workers of a share group read one partition. Kill one at work, and see who finishes its photo.',
-  'preset.kafka.empty': 'Add a producer and a consumer to a new topic, or just type a message.',
   'preset.kafka.cafe': 'Kill a barista, and watch the other one take over its partitions.',
-  'preset.rabbitmq.empty': 'Add a queue and a consumer, and then send your first message.',
   'preset.rabbitmq.cafe': 'Order a cake and have the cook reject it, to see where dead letters go.',
   'preset.rabbitmq.hello': 'Kill the receiver and send a message to see it wait in the queue.',
   'preset.rabbitmq.work': 'Kill the slow worker in the middle of a task, and see who finishes it.',
@@ -42,7 +39,6 @@ export default {
   'preset.rabbitmq.topics':
     'Try keys such as korea.seoul.rain. In a binding, * matches one word, and # matches any number of words.',
   'preset.rabbitmq.rpc': 'Send your name, and watch the reply come back through a temporary queue.',
-  'preset.activemq.empty': 'Add a queue or a topic and a consumer, and then send your first message.',
   'preset.activemq.cafe': 'Order a tea and a cake, and watch the selectors decide who gets which.',
   'preset.inVhost':
     'The virtual host {vhost} already has {names}. You can open it as it is, or replace it with the preset, which deletes all of this and its messages.',

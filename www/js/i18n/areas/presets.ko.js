@@ -3,7 +3,6 @@ export default {
   'preset.safety.kafka': '프리셋마다 토픽을 따로 쓰므로 다른 토픽은 그대로 남습니다.',
   'preset.safety.rabbitmq': '프리셋마다 가상 호스트를 따로 쓰므로 지금까지 만든 것은 그대로 남습니다.',
   'preset.safety.activemq': '이미 만든 것이 있으면 남겨 둘지 먼저 묻습니다.',
-  'preset.name.empty': '빈 캔버스',
   'preset.name.cafe': '카페',
   'preset.name.hello': '1. 첫 메시지',
   'preset.name.work': '2. 작업 큐',
@@ -23,16 +22,14 @@ export default {
   'preset.system.shop': 'payment를 눌러 중지해 보세요. 다시 시작할 때까지 주문이 쌓이지만 하나도 사라지지 않습니다.',
   'preset.system.images': 'resizer가 업로드를 따라가지 못합니다. resizer를 눌러 인스턴스를 둘, 셋으로 늘려 보세요.',
   'preset.system.retries':
-    'mailer는 자주 실패하며 세 번 시도한 뒤 포기합니다. 브로커마다 실행해 어디서 청구서 순서가 바뀌는지 보세요.',
+    'mailer는 자주 실패하며 세 번 시도한 뒤 포기합니다. 비교를 눌러 어디서 청구서 순서가 바뀌는지 보세요.',
   'preset.system.saga': 'shipping이 piano를 거절하면 사가가 환불합니다. shipping의 핸들러를 고쳐 lamp도 거절해 보세요.',
   'preset.system.twice':
     'payment를 강제 종료했다가 다시 시작하면 주문 하나가 두 번 결제됩니다. 핸들러에 “중복 무시”를 추가하고 다시 해 보세요.',
-  'preset.system.join': 'payment를 중지해 보세요. 결제가 도착할 때까지 주문이 matcher의 state에서 기다립니다.',
+  'preset.system.join': 'payment를 중지하고 matcher를 클릭해 보세요. 결제가 도착할 때까지 주문이 state에서 기다립니다.',
   'preset.kafka.tasks':
     '공유 그룹의 워커 셋이 파티션 하나를 함께 읽습니다. 작업 중인 워커를 강제 종료하고, 누가 그 사진을 끝내는지 보세요.',
-  'preset.kafka.empty': '새 토픽에 프로듀서와 컨슈머를 추가하거나, 바로 메시지를 입력해 보세요.',
   'preset.kafka.cafe': '바리스타 하나를 강제 종료하고, 남은 바리스타가 파티션을 넘겨받는 모습을 보세요.',
-  'preset.rabbitmq.empty': '큐와 컨슈머를 추가한 다음 첫 메시지를 보내 보세요.',
   'preset.rabbitmq.cafe': '케이크를 주문하고 cook에서 거부해, 데드 레터가 어디로 가는지 확인해 보세요.',
   'preset.rabbitmq.hello': 'receiver를 강제 종료하고 메시지를 보내, 메시지가 큐에서 기다리는 모습을 보세요.',
   'preset.rabbitmq.work': '작업 중인 느린 워커를 강제 종료하고, 누가 그 작업을 끝내는지 보세요.',
@@ -41,7 +38,6 @@ export default {
   'preset.rabbitmq.topics':
     'korea.seoul.rain 같은 키로 보내 보세요. 바인딩에서 *는 단어 하나, #은 단어 0개 이상을 뜻합니다.',
   'preset.rabbitmq.rpc': '이름을 보내고, 임시 큐를 거쳐 응답이 돌아오는 모습을 보세요.',
-  'preset.activemq.empty': '큐나 토픽, 그리고 컨슈머를 추가한 다음 첫 메시지를 보내 보세요.',
   'preset.activemq.cafe': '차와 케이크를 주문하고, 셀렉터에 따라 누가 받는지 확인해 보세요.',
   'preset.inVhost':
     '가상 호스트 {vhost}에 이미 다음 항목이 있습니다: {names}. 그대로 열 수도 있고 프리셋으로 바꿀 수도 있습니다. 바꾸면 이 항목과 메시지가 모두 삭제됩니다.',

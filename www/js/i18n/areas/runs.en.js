@@ -1,21 +1,14 @@
 export default {
-  'runs.title': 'Runs',
+  'runs.title': 'Balance',
   'runs.on': 'Run on {broker}',
-  'runs.again': 'New run',
   'runs.starting': 'Starting the services…',
   'runs.removes': 'This removes your services on that broker: {names}. Topics and queues stay.',
   'runs.uses': 'The new services will write to what you already have there, and consume its messages: {names}.',
   'runs.anyway': 'Run anyway',
-  'runs.latest': 'Latest run',
   'runs.count.completed': 'Completed',
   'runs.count.repeated': 'Repeated',
   'runs.count.reordered': 'Reordered',
   'runs.count.deadLettered': 'Dead letters',
-  'runs.ends': 'A message counts once for each of these services that completes it: {names}.',
-  'runs.unchecked': 'Completed, but not checked for repeats and order: {count}',
-  'runs.how': 'Runs differ in length, and say nothing about the real brokers’ speed',
-  'runs.counting':
-    'Each service at the end of the system counts the messages that it has completed, including any left from an earlier run. A message is repeated if a service completes it again, and reordered if a later one with the same source and key was completed first. A run stops when you start the next one.',
   'runs.changed': 'What changed for {broker}',
   'runs.note.topic':
     'A topic keeps records after they are read. Instances share its partitions, so each needs at least one.',
@@ -40,4 +33,45 @@ export default {
     'A group replaces the temporary subscriptions. Its instances share the records, and catch up after a stop.',
   'runs.note.rate': 'The page sends at most 1,000 messages a second from each instance to this broker.',
   'runs.note.sharedDead': 'The dead-letter queue is shared with other services here.',
+  'runs.count.sent': 'Sent',
+  'runs.count.lost': 'Lost',
+  'runs.count.waiting': 'Waiting',
+  'runs.count.unchecked': 'Unchecked',
+  'runs.compare': 'Compare',
+  'runs.crash': 'A crash in the comparison',
+  'runs.noCrash': 'without a crash',
+  'runs.kill': 'kill {name} halfway',
+  'runs.comparing': 'Sending the same 100 messages through each broker…',
+  'runs.compared': 'The same 100 messages on each broker',
+  'runs.comparedKilling': 'The same 100 messages on each broker, with {name} killed halfway',
+  'runs.pace': 'To save time, the services ran at {pace} times their pace.',
+  'runs.needsSource': 'Add a service that sends messages first. It makes the 100 messages.',
+  'runs.needsConsent': 'Click {name} and read its handler first. It runs only once you agree.',
+  'runs.noCluster': 'The comparison’s own cluster did not answer. It runs in a frame, which this site must allow.',
+  'runs.same': 'The three brokers gave the same result.',
+  'runs.why.unsent': 'On {broker}, the sources had sent only {count} when the comparison ended.',
+  'runs.why.deadLettered.service':
+    'On {broker}, {count} {count:message was|messages were} set aside, and {names} gave up after the last attempt.',
+  'runs.why.deadLettered.queue':
+    'On {broker}, {count} {count:message was|messages were} set aside by a queue’s dead-letter exchange.',
+  'runs.why.lost.at': 'On {broker}, {count} {count:message was|messages were} lost at {names}.',
+  'runs.why.waiting.manual':
+    'On {broker}, {count} {count:message was|messages were} still waiting at the end, and nobody acked by hand for {names}.',
+  'runs.why.waiting.other':
+    'On {broker}, {count} {count:message was|messages were} still waiting when the comparison ended.',
+  'runs.why.unchecked.other':
+    'On {broker}, {count} {count:message was|messages were} routed in a way that the page can’t follow.',
+  'runs.why.repeated.uncommitted':
+    'On {broker}, {count} {count:message was|messages were} completed twice by {names}: after its crash, {killed} went back to its last committed offsets.',
+  'runs.why.repeated.unacked':
+    'On {broker}, {count} {count:message was|messages were} completed twice by {names}: after its crash, {killed} got again what it had not acked.',
+  'runs.why.repeated.other': 'On {broker}, {count} {count:message was|messages were} completed twice by {names}.',
+  'runs.why.reordered.retry':
+    'On {broker}, {count} {count:message was|messages were} overtaken: the failed attempts of {names} waited in a retry queue, while later messages went on.',
+  'runs.why.reordered.instances':
+    'On {broker}, {count} {count:message was|messages were} overtaken: the instances of {names} shared the messages regardless of their keys.',
+  'runs.why.reordered.both':
+    'On {broker}, {count} {count:message was|messages were} overtaken: at {names}, failed attempts waited in a retry queue, and instances shared the messages regardless of their keys.',
+  'runs.why.reordered.other':
+    'On {broker}, {count} {count:message was|messages were} completed after a later one with the same key.',
 }

@@ -1,21 +1,14 @@
 export default {
-  'runs.title': '실행 결과',
+  'runs.title': '메시지 집계',
   'runs.on': '{broker}에서 실행',
-  'runs.again': '새로 실행',
   'runs.starting': '서비스를 시작하는 중…',
   'runs.removes': '이 브로커에 만들어 둔 다음 서비스를 제거합니다: {names}. 토픽과 큐는 그대로 남습니다.',
   'runs.uses': '새 서비스가 이미 있는 다음 항목에 메시지를 보내고, 그 안의 메시지도 소비합니다: {names}.',
   'runs.anyway': '그래도 실행',
-  'runs.latest': '최근 실행',
   'runs.count.completed': '완료',
   'runs.count.repeated': '중복',
   'runs.count.reordered': '순서 바뀜',
   'runs.count.deadLettered': '데드 레터',
-  'runs.ends': '메시지 하나도 다음 서비스가 완료할 때마다 따로 셉니다: {names}.',
-  'runs.unchecked': '중복과 순서를 확인하지 못한 완료 메시지: {count}개',
-  'runs.how': '실행 시간이 서로 다르며, 실제 브로커의 속도와는 무관합니다',
-  'runs.counting':
-    '시스템의 끝에 있는 서비스마다 완료한 메시지를 세며, 이전 실행에서 남은 메시지도 포함합니다. 한 서비스가 같은 메시지를 다시 완료하면 중복으로, 보낸 곳과 키가 같은 나중 메시지가 먼저 완료되면 순서 바뀜으로 셉니다. 다음 실행을 시작하면 이전 실행은 중지됩니다.',
   'runs.changed': '{broker}에서 달라진 점',
   'runs.note.topic':
     '토픽은 읽은 레코드도 보관합니다. 인스턴스가 파티션을 나눠 맡으므로 파티션이 인스턴스 수만큼 필요합니다.',
@@ -40,4 +33,42 @@ export default {
     '임시 구독 대신 그룹을 씁니다. 인스턴스가 레코드를 나눠 받고, 중지된 동안 쌓인 레코드도 읽습니다.',
   'runs.note.rate': '이 페이지는 이 브로커에 인스턴스마다 초당 1,000개까지만 보냅니다.',
   'runs.note.sharedDead': '여기서는 데드 레터 큐를 다른 서비스와 함께 씁니다.',
+  'runs.count.sent': '보냄',
+  'runs.count.lost': '유실',
+  'runs.count.waiting': '대기',
+  'runs.count.unchecked': '미확인',
+  'runs.compare': '비교',
+  'runs.crash': '비교 중 강제 종료',
+  'runs.noCrash': '강제 종료 없이',
+  'runs.kill': '중간에 {name} 강제 종료',
+  'runs.comparing': '브로커마다 같은 메시지 100개를 보내는 중…',
+  'runs.compared': '브로커마다 같은 메시지 100개를 보낸 결과',
+  'runs.comparedKilling': '브로커마다 같은 메시지 100개를 보내고 중간에 {name} 서비스를 강제 종료한 결과',
+  'runs.pace': '시간을 줄이려고 서비스를 {pace}배속으로 실행했습니다.',
+  'runs.needsSource': '먼저 메시지를 보내는 서비스를 추가하세요. 그 서비스가 메시지 100개를 만듭니다.',
+  'runs.needsConsent': '먼저 {name} 카드를 클릭해 핸들러를 읽어 보세요. 동의해야 실행됩니다.',
+  'runs.noCluster':
+    '비교용 클러스터가 응답하지 않았습니다. 이 클러스터는 프레임에서 실행되므로 사이트가 프레임을 허용해야 합니다.',
+  'runs.same': '세 브로커의 결과가 같습니다.',
+  'runs.why.unsent': '{broker}에서는 비교가 끝날 때까지 {count}개만 보냈습니다.',
+  'runs.why.deadLettered.service':
+    '{broker}에서는 메시지 {count}개가 데드 레터가 되었습니다. 마지막 시도 뒤에 포기한 서비스: {names}.',
+  'runs.why.deadLettered.queue': '{broker}에서는 메시지 {count}개가 큐의 데드 레터 익스체인지로 갔습니다.',
+  'runs.why.lost.at': '{broker}에서는 메시지 {count}개가 다음 위치에서 유실되었습니다: {names}.',
+  'runs.why.waiting.manual':
+    '{broker}에서는 메시지 {count}개가 끝까지 대기했습니다. 다음 서비스는 직접 ack해야 합니다: {names}.',
+  'runs.why.waiting.other': '{broker}에서는 비교가 끝날 때 메시지 {count}개가 아직 대기 중이었습니다.',
+  'runs.why.unchecked.other': '{broker}에서는 메시지 {count}개의 경로를 페이지가 추적하지 못했습니다.',
+  'runs.why.repeated.uncommitted':
+    '{broker}에서는 {killed} 서비스가 강제 종료 뒤 마지막으로 커밋한 오프셋부터 다시 읽어, 메시지 {count}개를 두 번 완료했습니다: {names}.',
+  'runs.why.repeated.unacked':
+    '{broker}에서는 {killed} 서비스가 강제 종료 뒤 ack하지 않은 메시지를 다시 받아, 메시지 {count}개를 두 번 완료했습니다: {names}.',
+  'runs.why.repeated.other': '{broker}에서는 다음 서비스가 메시지 {count}개를 두 번 완료했습니다: {names}.',
+  'runs.why.reordered.retry':
+    '{broker}에서는 메시지 {count}개의 순서가 바뀌었습니다. {names} 서비스에서 실패한 메시지가 재시도 큐에서 기다리는 동안 뒤의 메시지가 앞질렀습니다.',
+  'runs.why.reordered.instances':
+    '{broker}에서는 메시지 {count}개의 순서가 바뀌었습니다. {names} 서비스의 인스턴스들이 키와 상관없이 메시지를 나눠 받았습니다.',
+  'runs.why.reordered.both':
+    '{broker}에서는 메시지 {count}개의 순서가 바뀌었습니다. {names} 서비스에서 실패한 메시지는 재시도 큐에서 기다렸고, 인스턴스들은 키와 상관없이 메시지를 나눠 받았습니다.',
+  'runs.why.reordered.other': '{broker}에서는 메시지 {count}개가 키가 같은 나중 메시지보다 늦게 완료되었습니다.',
 }

@@ -23,11 +23,13 @@ const edit = ({ broker, vhost }, service) => editService({ broker, vhost, servic
 /** @param {Services} services */
 export const addService = (services) => edit(services, {})
 
-/** @param {Services} services */
+/** False if the user declines. @param {Services} services */
 export async function clear(services) {
   const action = t('map.clear')
-  if (await confirm({ title: t('map.clearTitle'), text: t('map.clearText'), action, danger: true }))
-    await attempt(action, () => Promise.all(services.list().map(({ name }) => services.remove(name))))
+  if (!(await confirm({ title: t('map.clearTitle'), text: t('map.clearText'), action, danger: true }))) return false
+  await attempt(action, () => Promise.all(services.list().map(({ name }) => services.remove(name))))
+  services.resetCounts()
+  return true
 }
 
 /** @param {Node} from @param {Node} to */

@@ -123,7 +123,10 @@ function card(node, context, box) {
 }
 
 /** '' if it is not known. @param {Node} node */
-const stateOf = (node) => node.status?.state ?? (!isDown(node) ? '' : node.own ? 'stopped' : 'gone')
+function stateOf(node) {
+  if (node.status) return node.status.isFinished && node.status.state === 'stopped' ? 'finished' : node.status.state
+  return !isDown(node) ? '' : node.own ? 'stopped' : 'gone'
+}
 
 /** @param {Node} node */
 const title = (node) =>

@@ -108,6 +108,21 @@ export class Graph {
     else if (loss.count) node.losses.push({ ...loss })
   }
 
+  /** Adds the losses of the page's services that the broker has not reported. @param {import('../../services/types.js').Services} services */
+  addLosses(services) {
+    /** @param {Node[]} nodes @param {string} wanted */
+    const isDrawn = (nodes, wanted) => nodes.some(({ losses }) => losses.some(({ reason }) => reason === wanted))
+    for (const { service, place, cause, count } of services.losses()) {
+      const node = this.nodes.get(place ? `${place.kind}:${place.name}` : `service:${service}`)
+      if (!node) continue
+      const [before, after] = [node.ins.map(({ from }) => from), node.outs.map(({ to }) => to)]
+      // A service of RabbitMQ gives up by rejecting, which its queue counts.
+      const isOwnDiscard = cause === 'discarded' && services.broker !== 'rabbitmq' && !isDrawn(before, cause)
+      if (cause === 'runaway' || isOwnDiscard || (cause === 'removed' && !isDrawn(after, 'deleted')))
+        this.lose(node, { reason: cause, count, isPartial: false })
+    }
+  }
+
   /** Marks the edges by which the followed message has come to a node. @param {Node | undefined} node @param {(Node | undefined)[]} before */
   visit(node, before, times = 1) {
     if (!node) return

@@ -9,6 +9,7 @@ import { useStyles } from '../../kit/styles.js'
 import { attempt, toast } from '../../kit/toasts.js'
 import { View } from '../../kit/view.js'
 import { Rates } from '../../queues/traffic-rates.js'
+import { numbered } from '../../services/model.js'
 import { servicesOf } from '../services/index.js'
 import { pathOf, playAddress } from '../../shell/broker.js'
 import { lastKnown } from '../last-known.js'
@@ -19,6 +20,7 @@ import { addService, canConnect, clear, connect, connector, controls } from './b
 import { cards, drawing } from './cards.js'
 import { drag } from './drag.js'
 import { placeControls } from './follow.js'
+import { handlerPanel } from './handler.js'
 import { Graph } from './graph.js'
 import { KafkaSurvey } from './kafka.js'
 import { Layouts } from './layout.js'
@@ -79,6 +81,9 @@ class SystemMap extends View {
     return this.#graph.edges.size ? mermaidOf(this.#graph) : ''
   }
 
+  /** For the page that has opened this one to compare the brokers. @type {typeof import('../runs/trial.js').trial} */
+  trial = async (...given) => (await import('../runs/trial.js')).trial(...given)
+
   /** For the header's switch: runs the system on another broker. False if there is none to take along. @param {import('../../shell/broker.js').Broker} to */
   takeTo(to) {
     const services = this.#services
@@ -136,6 +141,7 @@ class SystemMap extends View {
     const graph = (this.#graph = new Graph())
     if (this.#services) graph.addServices(this.#services)
     survey.addTo(graph, this.route)
+    if (this.#services) graph.addLosses(this.#services)
     graph.measure(this.#rates, survey.at)
     graph.fold()
     if (this.picked && !graph.nodes.has(this.picked.id)) this.#close()
@@ -188,7 +194,7 @@ class SystemMap extends View {
     const isEmpty = app.isPlayground && !filter && !this.#graph.edges.size
     return html`${isEmpty ? '' : this.#addButton('small')}
       <span class="map-tools">
-        ${services?.list().length ? html`<button type="button" class="small quiet" data-do="clear" @click=${() => clear(services)}>${t('map.clear')}</button>` : ''}
+        ${services?.list().length ? html`<button type="button" class="small quiet" data-do="clear" @click=${() => this.#clear(services, vhosts)}>${t('map.clear')}</button>` : ''}
         ${
           vhosts.length > 1
             ? html`<label
@@ -295,7 +301,21 @@ class SystemMap extends View {
       <b class="map-name"><bdi>${nameOf(node)}</bdi></b>
       ${tools()}
       <button type="button" class="quiet" aria-label=${t('dialog.close')} @click=${this.#close}>×</button>
+      ${this.picked?.tool === 'control' ? handlerPanel(services, node) : ''}
     </div>`
+  }
+
+  /** @param {import('../../services/types.js').Services} services @param {string[]} vhosts */
+  async #clear(services, vhosts) {
+    if (!(await clear(services))) return
+    this.hint = null
+    if (this.broker !== 'rabbitmq' || !app.isPlayground) return
+    // The old exchanges and bindings would stay on the map.
+    const vhost = numbered('system', vhosts)
+    await attempt(t('map.clear'), async () => {
+      await (await import('../../queues/setup.js')).apply('rabbitmq', { vhost })
+      this.#showVhost(vhost)
+    })
   }
 
   /** @param {string} vhost */

@@ -11,7 +11,7 @@ export type Side = 'retry' | 'dead' | 'queue'
 
 /** Messages that are gone for good. `map.loss.REASON` labels them on the card, and `map.say.lost.REASON` is their sentence. */
 export interface Loss extends Backlog {
-  reason: 'unroutable' | 'expired' | 'overflowed' | 'discarded' | 'deleted'
+  reason: 'unroutable' | 'expired' | 'overflowed' | 'discarded' | 'deleted' | 'runaway' | 'removed'
   /** More were lost in the last seconds. */
   isRising?: boolean
 }

@@ -18,7 +18,7 @@ export const countOf = (backlog) =>
   backlog && (backlog.count || !backlog.isPartial) ? `${backlog.isPartial ? '≥' : ''}${number(backlog.count)}` : '?'
 
 /** The further lines of a card. The layout makes room for them. @param {Node} node @returns {import('./types.js').Line[]} */
-export function linesOf({ idle, losses, figures = [] }) {
+export function linesOf({ idle, losses, status, figures = [] }) {
   /** @type {import('./types.js').Line[]} */
   const lines = losses.map((loss) => ({
     name: loss.reason,
@@ -28,6 +28,13 @@ export function linesOf({ idle, losses, figures = [] }) {
   }))
   if (idle)
     lines.push({ name: 'idle', label: t('map.idle'), value: number(idle), tone: 'warn', title: t('map.idleWhy') })
+  if (status?.needsConsent)
+    lines.push({ name: 'consent', label: t('map.handler'), value: t('map.handlerWaits'), tone: 'warn' })
+  if (status?.handlerError) {
+    const { line, message } = status.handlerError
+    const value = line ? t('map.line', { line: String(line) }) : ''
+    lines.push({ name: 'error', label: t('map.handlerError'), value, tone: 'bad', title: message })
+  }
   return [...figures, ...lines]
 }
 
@@ -55,6 +62,8 @@ function worstLoss(nodes, counts) {
 /** '' if there is nothing to point at. @param {import('./graph.js').Graph} graph */
 export function finding(graph) {
   const [nodes, edges] = [[...graph.nodes.values()], [...graph.edges.values()]]
+  const unseen = nodes.find(({ status }) => status?.needsConsent)
+  if (unseen) return rich('map.say.consent', { service: named(unseen) })
   const failed = nodes.find(({ status }) => status?.failure)
   if (failed) return html`${named(failed)}: ${failed.status?.failure}`
   const ambiguous = nodes.find(({ isAmbiguous }) => isAmbiguous)

@@ -46,7 +46,7 @@ export async function choosePreset(broker) {
         answer = 'replace'
       const names = answer ? [] : await namesInTheWay(preset.scenario)
       if (names.length) return void (conflict = { preset, names })
-      const scenario = broker === 'kafka' && preset.id === 'empty' ? withFreeTopic(preset.scenario) : preset.scenario
+      const { scenario } = preset
       if (answer === 'replace') await replace(scenario)
       else if (answer !== 'open') await putOn(scenario, { signal })
       const place = broker === 'kafka' ? { topic: scenario.shown } : { vhost: scenario.rabbitmq[0]?.vhost }
@@ -80,7 +80,7 @@ export async function choosePreset(broker) {
     return html`<p data-conflict>${t(broker === 'rabbitmq' ? 'preset.inVhost' : 'preset.inBroker', there)}</p>
       <div class="row end">
         <button type="button" data-answer="cancel" @click=${() => dialog.close()}>${t('dialog.cancel')}</button>
-        ${button('replace')} ${broker === 'rabbitmq' ? button('open') : preset.id === 'empty' ? '' : button('add')}
+        ${button('replace')} ${button(broker === 'rabbitmq' ? 'open' : 'add')}
       </div>`
   }
 
@@ -130,11 +130,4 @@ async function replace({ rabbitmq, activemq }) {
   const { apply } = await import('../../queues/setup.js')
   for (const setup of rabbitmq) await apply('rabbitmq', setup, { replace: true })
   for (const setup of activemq) await apply('activemq', setup, { replace: true })
-}
-
-/** @param {Scenario} scenario with one topic @returns {Scenario} */
-function withFreeTopic(scenario) {
-  let topic = scenario.shown
-  for (let number = 2; app.store.model.topics.has(topic); number++) topic = `${scenario.shown}-${number}`
-  return { ...scenario, topics: [{ ...scenario.topics[0], topic }], shown: topic }
 }

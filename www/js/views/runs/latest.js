@@ -1,6 +1,6 @@
 /**
  * @typedef {object} Run
- * @property {import('../../services/types.js').Services} services they keep their counts when they stop
+ * @property {import('../../services/types.js').Services} services
  * @property {import('../../setups/translate.js').Note[]} notes
  * @property {(() => string) | null} [hint] what to try, until the map has got it
  */

@@ -32,7 +32,7 @@ const made = { kafka: [], rabbitmq: [], activemq: [] }
 const printOf = (services, ignored) => JSON.stringify(services.map((one) => ({ ...one, running: true, ...ignored })))
 
 /**
- * Runs a system on a broker, which may be its own, and stops it where it was.
+ * Runs a system on another broker, and stops it where it was.
  * @param {import('../../services/types.js').Services} here @param {Broker} to @param {AbortSignal} signal
  * @param {() => boolean} isWatched false once the user has left the map
  */
@@ -47,13 +47,11 @@ export async function runOn(here, to, signal, isWatched) {
   const { scenario, notes } = translate(source, to)
   // A translation back would lose what only the first broker can express, so the original runs again.
   const candidates = to === 'rabbitmq' ? all.rabbitmq.map((one) => ({ ...all, rabbitmq: [one] })) : [all]
-  const original =
-    to === here.broker ? source : candidates.map((one) => ({ ...one, broker: to })).find((one) => isOrigin(one, source))
+  const original = candidates.map((one) => ({ ...one, broker: to })).find((one) => isOrigin(one, source))
   const services = await (original ? restart(original) : replace(scenario, signal))
   if (!services) return
   if (runs.get(here.broker)?.services !== here) runs.clear()
   runs.set(here.broker, { notes: [], ...runs.get(here.broker), services: here })
-  if (services === here) return
   await stopAllBut(services)
   // The notes on places would name those of the translation.
   const differs = original && printOf(systemOf(original)) !== printOf(systemOf(scenario))

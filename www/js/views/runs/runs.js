@@ -1,33 +1,50 @@
-// `<tabmq-runs broker vhost>`, below the map: runs its system on another broker, and compares what the clients have seen.
-import { html, nothing } from 'lit'
+// `<tabmq-runs broker vhost>`, below the map: the balance of its system, and the comparison of the brokers.
+import { html } from 'lit'
 import { app } from '../../app.js'
 import { addTexts, number, t } from '../../i18n/index.js'
 import { Job } from '../../kit/job.js'
 import { clipped } from '../../kit/parts.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
+import { isSource } from '../../services/model.js'
 import { servicesOf } from '../services/index.js'
-import { BROKERS, BROKER_NAMES } from '../../shell/broker.js'
+import { BROKER_NAMES } from '../../shell/broker.js'
+import { differencesOf } from './differences.js'
 import { runs } from './latest.js'
 
 await addTexts('runs')
 useStyles('./runs.css', import.meta.url)
 
-/** @typedef {import('../../services/types.js').Services} Services */
+/**
+ * @typedef {import('../../services/types.js').Services} Services
+ * @typedef {{ broker: Services['broker'], counts: import('../../services/types.js').Balance | null }} Row
+ */
 
-const COLUMNS = /** @type {const} */ (['completed', 'repeated', 'reordered', 'deadLettered'])
+const FATES = /** @type {const} */ (['completed', 'deadLettered', 'lost', 'waiting', 'unchecked'])
+const BESIDE = /** @type {const} */ (['repeated', 'reordered'])
 const NAMES_CHARS = 200
+
+/** @param {Services} services */
+const printOf = (services) =>
+  JSON.stringify([services.vhost, services.list().map((one) => ({ ...one, running: true }))])
 
 class Runs extends View {
   static properties = { broker: {}, vhost: {}, services: { state: true } }
   static tickMs = 500
   #job = new Job(this)
+  /** It is shown while the system is the same. @type {(import('./compare.js').Comparison & { print: string }) | null} */
+  #compared = null
 
   constructor() {
     super()
     /** @type {Services['broker']} */ this.broker = 'kafka'
     this.vhost = ''
     /** @type {Services | undefined} */ this.services = undefined
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    this.own(() => this.#job.dismiss())
   }
 
   /** Nothing if the latest runs are those of another system. */
@@ -47,75 +64,97 @@ class Runs extends View {
   }
 
   render() {
-    const [{ services }, run] = [this, this.#run]
+    const [{ services, broker }, run] = [this, this.#run]
     if (!services) return ''
-    const rows = run ? BROKERS.flatMap((broker) => runs.get(broker)?.services ?? []) : [services]
-    const others = app.source.can('queues') ? BROKERS.filter((broker) => broker !== this.broker) : []
-    const unchecked = rows.reduce((sum, one) => sum + one.counts().unchecked, 0)
-    const ends = services.list().flatMap(({ name, outputs }) => (outputs.length ? [] : name))
+    const counts = services.isElsewhere ? null : services.counts()
     return html`<section aria-label=${t('runs.title')}>
-        <div class="row">${[...others, this.broker].map((broker) => this.#button(services, broker))}</div>
-        ${this.#job.view('run')}
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">${t('runs.latest')}</th>
-              ${COLUMNS.map((name) => html`<th scope="col" class="number">${t(`runs.count.${name}`)}</th>`)}
-            </tr>
-          </thead>
-          <tbody>
-            ${rows.map((one) => this.#row(one))}
-          </tbody>
-        </table>
-        ${ends.length > 1 ? html`<p class="hint">${t('runs.ends', { names: clipped(ends.join(', '), NAMES_CHARS) })}</p>` : ''}
-        ${unchecked ? html`<p class="hint">${t('runs.unchecked', { count: unchecked })}</p>` : ''}
-        <details>
-          <summary>${t('runs.how')}</summary>
-          <p class="hint">${t('runs.counting')}</p>
-        </details>
+        <div data-balance>${table([{ broker, counts }])}</div>
+        ${app.source.can('queues') ? this.#form(services) : ''} ${this.#job.view('run')}
+        ${this.#compared?.print === printOf(services) ? comparison(this.#compared) : ''}
       </section>
-      ${run?.notes.length ? this.#notes(run.notes) : ''}`
-  }
-
-  /** @param {Services} services @param {Services['broker']} broker */
-  #button(services, broker) {
-    const isWatched = () => this.isConnected && this.services === services
-    const start = () =>
-      this.#job.run(t('runs.starting'), async ({ signal }) => {
-        app.store.pause(false)
-        await (await import('./launch.js')).runOn(services, broker, signal, isWatched)
-      })
-    const isHere = broker === this.broker
-    return html`<button type="button" class="small ${isHere ? 'quiet' : ''}" data-run-on=${broker} @click=${start}>
-      ${isHere ? t('runs.again') : t('runs.on', { broker: BROKER_NAMES[broker] })}
-    </button>`
+      ${
+        run?.notes.length
+          ? html`<section data-notes>
+              <h2>${t('runs.changed', { broker: BROKER_NAMES[broker] })}</h2>
+              <ul>
+                ${run.notes.toSorted((a, b) => Number(b.isLoss) - Number(a.isLoss)).map((one) => note(one))}
+              </ul>
+            </section>`
+          : ''
+      }`
   }
 
   /** @param {Services} services */
-  #row(services) {
-    const [{ broker, isElsewhere }, counts] = [services, services.counts()]
-    return html`<tr data-run=${broker} aria-current=${broker === this.broker ? 'true' : nothing}>
-      <th scope="row">${BROKER_NAMES[broker]}</th>
-      ${COLUMNS.map((name) => html`<td class="number" data-count=${name}>${isElsewhere ? '–' : number(counts[name])}</td>`)}
-    </tr>`
-  }
-
-  /** @param {import('./latest.js').Run['notes']} notes */
-  #notes(notes) {
-    const items = notes
-      .toSorted((a, b) => Number(b.isLoss) - Number(a.isLoss))
-      .map(
-        ({ kind, names, isLoss }) =>
-          html`<li class=${isLoss ? 'bad' : ''}>
-            <b><bdi>${clipped(names.join(', '), NAMES_CHARS)}</bdi>:</b> ${t(`runs.note.${kind}`)}
-          </li>`,
-      )
-    return html`<section data-notes>
-      <h2>${t('runs.changed', { broker: BROKER_NAMES[this.broker] })}</h2>
-      <ul>
-        ${items}
-      </ul>
-    </section>`
+  #form(services) {
+    const submit = (/** @type {SubmitEvent & { target: HTMLFormElement }} */ event) => {
+      event.preventDefault()
+      const [killed, print] = [event.target.killed.value, printOf(services)]
+      this.#job.run(t('runs.comparing'), async (tools) => {
+        this.#compared = null
+        this.#compared = { ...(await (await import('./compare.js')).compare(services, killed, tools)), print }
+      })
+    }
+    const names = services.list().flatMap((one) => (isSource(one) ? [] : one.name))
+    return html`<form class="row" @submit=${submit}>
+      <button class="small" data-do="compare">${t('runs.compare')}</button>
+      <select name="killed" aria-label=${t('runs.crash')}>
+        <option value="">${t('runs.noCrash')}</option>
+        ${names.map((name) => html`<option value=${name}>${t('runs.kill', { name })}</option>`)}
+      </select>
+    </form>`
   }
 }
 customElements.define('tabmq-runs', Runs)
+
+/** Sent is the sum of the fates. @param {Row[]} rows */
+function table(rows) {
+  const fates = FATES.filter((name) => name !== 'unchecked' || rows.some(({ counts }) => counts?.unchecked))
+  const columns = /** @type {const} */ (['sent', ...fates, ...BESIDE])
+  /** @param {Row} row */
+  const cells = ({ counts }) =>
+    columns.map(
+      (name) =>
+        html`<td class="number ${name === 'lost' && counts?.lost ? 'bad' : ''}" data-count=${name}>
+          ${counts ? number(counts[name]) : '–'}
+        </td>`,
+    )
+  return html`<table>
+    <thead>
+      <tr>
+        <td></td>
+        ${columns.map((name) => html`<th scope="col" class="number" data-column=${name}>${t(`runs.count.${name}`)}</th>`)}
+      </tr>
+    </thead>
+    <tbody>
+      ${rows.map(
+        (row) =>
+          html`<tr data-run=${row.broker}>
+            <th scope="row">${BROKER_NAMES[row.broker]}</th>
+            ${cells(row)}
+          </tr>`,
+      )}
+    </tbody>
+  </table>`
+}
+
+/** @param {import('./compare.js').Comparison} compared */
+function comparison(compared) {
+  const { rows, pace, killed } = compared
+  const omissions = rows.flatMap(({ broker, notes }) =>
+    notes.filter(({ isLoss }) => isLoss).map((one) => note(one, `${BROKER_NAMES[broker]}, `)),
+  )
+  return html`<section data-compared>
+    <h2>${killed ? t('runs.comparedKilling', { name: killed }) : t('runs.compared')}</h2>
+    ${table(rows)}
+    <ul>
+      ${differencesOf(compared).map((text) => html`<li>${text}</li>`)} ${omissions}
+    </ul>
+    ${pace > 1 ? html`<p class="hint">${t('runs.pace', { pace })}</p>` : ''}
+  </section>`
+}
+
+/** @param {import('../../setups/translate.js').Note} note */
+const note = ({ kind, names, isLoss }, prefix = '') =>
+  html`<li class=${isLoss ? 'bad' : ''}>
+    <b>${prefix}<bdi>${clipped(names.join(', '), NAMES_CHARS)}</bdi>:</b> ${t(`runs.note.${kind}`)}
+  </li>`

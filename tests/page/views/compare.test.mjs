@@ -1,0 +1,110 @@
+// The balance below the map, the comparison of the brokers, and what the cards show of handlers.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { openChromium, startSite, temporaryProfile } from '../../support/browser.mjs'
+import { becomes, openPage, picture, says, violations } from '../../support/page.mjs'
+import { withOneBroker } from '../one-broker.mjs'
+import { services } from '../services.mjs'
+import { linkMadeIn } from './exported.mjs'
+import { fill, submit } from './queue-tools.mjs'
+
+/** @typedef {import('playwright-core').Page} Page */
+
+/** @param {string} id */
+const card = (id) => `.map-card[data-node="${id}"]`
+
+/** The rows of a table: sent, completed, dead letters, lost, waiting, repeated and reordered. @param {Page} page @param {string} table */
+const rowsOf = (page, table) =>
+  page.$$eval(`${table} [data-run]`, (rows) =>
+    rows.map((row) => [...row.querySelectorAll('td')].map(({ textContent }) => Number(textContent))),
+  )
+
+/** @param {Page} page */
+async function compare(page, killed = '') {
+  await page.selectOption('[name=killed]', killed)
+  await page.click('[data-do=compare]')
+  await page.waitForSelector('tabmq-runs progress')
+  await page.waitForSelector('tabmq-runs progress', { state: 'detached', timeout: 120_000 })
+  assert.equal(await page.textContent('[data-note=run]'), '')
+  return rowsOf(page, '[data-compared]')
+}
+
+const ROUTER = `state[message.text] = (state[message.text] ?? 0) + 1
+if (message.text === 'junk') throw new Error('no such drink')
+send(message.text === 'tea' ? 'bar' : 'kitchen', message.text)`
+
+test('a router is built by clicking, compared, and opened from its link', { timeout: 280_000 }, async (t) => {
+  const site = await startSite(t)
+  const page = await openPage(withOneBroker(await openChromium(t)), site, { view: 'map' })
+  await page.click('.map-canvas .empty button')
+  await submit(page, {
+    name: 'shop',
+    output: 'orders',
+    rate: '25',
+    count: '8',
+    key: 'Ann',
+    text: '{tea|cake|tea|junk}',
+  })
+  await says(page, card('service:shop'), /all sent/)
+  await page.dragAndDrop(card('topic:orders'), '.map-scroll', { targetPosition: { x: 30, y: 30 } })
+  await fill(page, 'dialog', { name: 'router', output: 'bar' })
+  await page.click('dialog [data-do=add-output]')
+  await fill(page, 'dialog', { output2: 'kitchen', handler: ROUTER })
+  await submit(page, { retries: '0', deadLetters: false })
+  await page.dragAndDrop(card('topic:bar'), '.map-scroll', { targetPosition: { x: 30, y: 30 } })
+  await submit(page, { name: 'barista', failureRate: '40', delayMs: '100' })
+  await says(page, card('service:router'), /discarded ?2 ?error ?line 2/)
+  await page.click(`${card('service:router')} .map-face`)
+  await says(page, '.map-handler', /line 2: .*no such drink.*3 keys.*tea ?4/)
+  await says(page, '[data-balance] [data-count=waiting]', /^0$/)
+  await says(page, '[data-balance] [data-count=lost]', /^2$/)
+  const state = await services(page).stateOf('router')
+
+  await page.click('[data-do=compare]')
+  await page.waitForSelector('iframe', { state: 'attached' })
+  await page.click('tabmq-runs .job button')
+  await page.waitForSelector('iframe', { state: 'detached' })
+  await says(page, '[data-note=run]', /Cancelled/)
+
+  const rows = await compare(page)
+  const dead = rows[0][2]
+  assert.ok(dead > 0)
+  const [fates, reordered] = [[100, 75 - dead, dead, 25, 0, 0], rows[1][6]]
+  assert.deepEqual(rows, [
+    [...fates, 0],
+    [...fates, reordered],
+    [...fates, 0],
+  ])
+  await says(
+    page,
+    '[data-compared] ul',
+    /^On RabbitMQ, \d+ messages were overtaken: the failed attempts of barista [^.]*\.$/,
+  )
+  await picture(page, 'map-compare.png')
+  assert.deepEqual(await violations(page), [])
+
+  const [kafka] = await compare(page, 'router')
+  assert.deepEqual([kafka[0], kafka[4]], [100, 0])
+  await says(page, '[data-compared] h2', /router killed halfway/)
+  await picture(page, 'map-compare-crash.png')
+  assert.deepEqual(await services(page).stateOf('router'), state)
+  await says(page, '[data-balance] [data-count=sent]', /^8$/)
+  assert.deepEqual(await services(page, 'activemq').list(), [])
+  const link = await linkMadeIn(page)
+  await page.close()
+
+  const guest = await (await openChromium(t, { profile: await temporaryProfile(t) })).open(link)
+  await guest.click('[data-do=apply-stopped]')
+  await says(guest, '[data-sentence]', /Click router to read its handler/)
+  await guest.click('[data-do=compare]')
+  await says(guest, '[data-note=run]', /read its handler first/)
+  for (const name of ['shop', 'router']) {
+    await guest.click(`${card(`service:${name}`)} .map-face`)
+    await guest.click('.map-dock [data-do=start]')
+  }
+  await says(guest, '.map-handler pre', /no such drink/)
+  await becomes(() => rowsOf(guest, '[data-balance]'), [[8, 0, 0, 0, 8, 0, 0]])
+  await picture(guest, 'map-consent.png')
+  await guest.click('[data-do=allow]')
+  await says(guest, card('topic:kitchen'), /stored ?2/)
+})

@@ -1,0 +1,51 @@
+// A service's handler, below its controls: the text that waits for consent, or else its error and its state.
+import { html } from 'lit'
+import { t } from '../../i18n/index.js'
+import { clipped } from '../../kit/parts.js'
+import { attempt } from '../../kit/toasts.js'
+
+const [ROWS_MAX, CELL_CHARS] = [50, 200]
+
+/** @param {import('../../services/types.js').Services} services @param {import('./types.js').Node} node */
+export function handlerPanel(services, { name, own, status }) {
+  if (!own?.handler || !status) return ''
+  if (status.needsConsent)
+    return html`<section class="map-handler">
+      <p>${t('map.consent')}</p>
+      <pre tabindex="0"><code>${own.handler}</code></pre>
+      <button
+        type="button"
+        class="primary"
+        data-do="allow"
+        @click=${() => attempt(t('map.allow'), () => services.allow(name))}
+      >
+        ${t('map.allow')}
+      </button>
+    </section>`
+  const { handlerError: error, failure } = status
+  const line = error?.line ? own.handler.split('\n')[error.line - 1] : ''
+  const { rows, forgottenKeys } = services.stateOf(name)
+  return html`<section class="map-handler">
+    ${error ? html`<p class="bad" data-error>${failure} <code>${clipped(line ?? '', CELL_CHARS)}</code></p>` : ''}
+    <p class="hint">
+      ${t('map.stateKeys', { count: rows.length })}
+      ${rows.length > ROWS_MAX ? t('map.stateLatest', { count: ROWS_MAX }) : ''}
+      ${forgottenKeys ? t('map.stateForgotten', { count: forgottenKeys }) : ''}
+    </p>
+    ${rows.length ? table(rows.slice(0, ROWS_MAX)) : ''}
+  </section>`
+}
+
+/** @param {{ key: string, json: string }[]} rows */
+const table = (rows) =>
+  html`<div class="map-state" tabindex="0" role="group" aria-label="state">
+    <table>
+      ${rows.map(
+        ({ key, json }) =>
+          html`<tr>
+            <th scope="row">${clipped(key, CELL_CHARS)}</th>
+            <td>${clipped(json, CELL_CHARS)}</td>
+          </tr>`,
+      )}
+    </table>
+  </div>`

@@ -1,0 +1,77 @@
+// Sends the same messages through a system on each broker. That happens in a hidden copy of the page with a cluster in
+// memory, so the user's services, state and messages play no part, and removing the frame ends it all.
+import { t } from '../../i18n/index.js'
+import { randomHex } from '../../services/messages.js'
+import { isSource } from '../../services/model.js'
+import { fileOf } from '../../setups/scenario.js'
+import { systemOf } from '../../setups/translate-flows.js'
+import { BROKERS } from '../../shell/broker.js'
+import { present } from '../share/stage.js'
+import { MESSAGES, planOf } from './plan.js'
+
+/**
+ * @typedef {object} Comparison
+ * @property {(import('./trial.js').Outcome & { notes: import('../../setups/translate.js').Note[] })[]} rows
+ * @property {number} pace
+ * @property {string} killed a service's name, or ''
+ */
+
+/** For the frame's start, and for all of it, in ms. A trial ends by itself before that. */
+const [START_MS, LIMIT_MS] = [60_000, 300_000]
+
+/** The map in the frame, once its cluster is open. @param {HTMLIFrameElement} frame @param {AbortSignal} signal */
+async function mapIn(frame, signal) {
+  for (const began = performance.now(); performance.now() - began < START_MS && !signal.aborted;) {
+    const page = frame.contentDocument
+    // A host may forbid frames.
+    if (!page || page.body?.dataset.failed) break
+    const map = page.querySelector('body[data-ready] tabmq-map')
+    if (map && 'trial' in map) return /** @type {Pick<typeof import('./trial.js'), 'trial'>} */ (map)
+    await new Promise((resolve) => setTimeout(resolve, 50))
+  }
+  throw new Error(t('runs.noCluster'))
+}
+
+/**
+ * @param {import('../../services/types.js').Services} services @param {string} killed
+ * @param {{ signal: AbortSignal, progress: (done: number, of: number) => void }} tools @returns {Promise<Comparison>}
+ */
+export async function compare(services, killed, { signal, progress }) {
+  const { broker, vhost } = services
+  const all = await present(broker, signal, undefined, { vhost })
+  // A setup also has services for the durable subscriptions of other clients.
+  for (const setup of all.activemq) setup.services = setup.services.filter(({ name }) => services.get(name))
+  const system = systemOf(all)
+  const unseen = system.find(({ name }) => services.status(name)?.needsConsent)
+  if (unseen) throw new Error(t('runs.needsConsent', { name: unseen.name }))
+  if (!system.some(isSource)) throw new Error(t('runs.needsSource'))
+  const { pace, parts } = planOf(all, [...BROKERS])
+  const victim = system.findIndex(({ name }) => name === killed)
+
+  signal.throwIfAborted()
+  const frame = Object.assign(document.createElement('iframe'), { className: 'runs-frame', inert: true })
+  const options = { name: `compare-${randomHex(8)}`, storage: 'memory', embed: '1', demo: 'off' }
+  frame.src = `${location.pathname}?${new URLSearchParams({ ...options, lang: document.documentElement.lang })}#/map`
+  document.body.append(frame)
+  const end = AbortSignal.any([signal, AbortSignal.timeout(LIMIT_MS)])
+  /** @type {Promise<never>} */
+  const ended = new Promise((_, reject) => end.addEventListener('abort', () => reject(new Error(t('runs.noCluster')))))
+  const finished = parts.map(() => 0)
+  const run = async () => {
+    const map = await mapIn(frame, end)
+    const rows = parts.map(async ({ scenario, notes }, at) => {
+      const outcome = await map.trial(fileOf(scenario), victim, (count) => {
+        finished[at] = count
+        progress(Math.min(...finished), MESSAGES)
+      })
+      // The frame's own objects would keep it in memory.
+      return { ...structuredClone(outcome), notes }
+    })
+    return Promise.all(rows)
+  }
+  try {
+    return { rows: await Promise.race([run(), ended]), pace, killed: victim < 0 ? '' : killed }
+  } finally {
+    frame.remove()
+  }
+}

@@ -1,0 +1,69 @@
+// Says why the rows of a comparison differ. A sentence names only what the services have reported.
+import { t } from '../../i18n/index.js'
+import { retryQueueOf } from '../../services/model.js'
+import { BROKER_NAMES } from '../../shell/broker.js'
+
+/**
+ * @typedef {import('./compare.js').Comparison} Comparison
+ * @typedef {Comparison['rows'][number]} Row
+ * @typedef {(row: Row, killed: string) => { cause: string, names?: string[] }} Reason its text is `runs.why.COLUMN.CAUSE`
+ */
+
+/** @param {Row} row @param {(service: Row['services'][number]) => unknown} isMeant */
+const namesIn = ({ services }, isMeant) => services.filter(isMeant).map(({ name }) => name)
+
+/** @type {Record<'deadLettered' | 'lost' | 'waiting' | 'unchecked' | 'repeated' | 'reordered', Reason>} */
+const REASONS = {
+  deadLettered(row) {
+    const names = namesIn(row, ({ status }) => status.counts.deadLettered)
+    return { cause: names.length ? 'service' : 'queue', names }
+  },
+  lost: ({ losses }) => ({
+    cause: 'at',
+    names: losses.map(({ service, place, cause }) => `${service ?? place?.name} (${t(`map.loss.${cause}`)})`),
+  }),
+  waiting(row) {
+    const manual = namesIn(row, ({ inputs, options }) => inputs.length && 'ack' in options && options.ack === 'manual')
+    return manual.length ? { cause: 'manual', names: manual } : { cause: 'other' }
+  },
+  unchecked: () => ({ cause: 'other' }),
+  repeated(row, killed) {
+    const names = namesIn(row, ({ status }) => status.counts.repeated)
+    if (!killed) return { cause: 'other', names }
+    return { cause: row.broker === 'kafka' ? 'uncommitted' : 'unacked', names }
+  },
+  reordered(row) {
+    const retried = namesIn(row, (one) => {
+      const { failed, deadLettered, dropped } = one.status.counts
+      return failed > deadLettered + dropped && one.inputs.some((input) => retryQueueOf(row.broker, one, input))
+    })
+    const shared = namesIn(
+      row,
+      ({ instances, options, inputs, status }) =>
+        instances > 1 &&
+        status.counts.completed &&
+        (row.broker === 'rabbitmq'
+          ? inputs.some(({ kind }) => kind === 'queue')
+          : 'kind' in options && options.kind === 'share'),
+    )
+    const cause = retried.length ? (shared.length ? 'both' : 'retry') : shared.length ? 'instances' : 'other'
+    return { cause, names: [...new Set([...retried, ...shared])] }
+  },
+}
+
+/** A sentence for each figure that is above another broker's, and for all that has not ended. @param {Comparison} comparison */
+export function differencesOf({ rows, killed }) {
+  const columns = /** @type {(keyof typeof REASONS)[]} */ (Object.keys(REASONS))
+  const sentences = rows.flatMap((row) => {
+    const broker = BROKER_NAMES[row.broker]
+    const figures = columns.flatMap((column) => {
+      const count = row.counts[column]
+      if (count <= (column === 'waiting' ? 0 : Math.min(...rows.map(({ counts }) => counts[column])))) return []
+      const { cause, names = [] } = REASONS[column](row, killed)
+      return t(`runs.why.${column}.${cause}`, { broker, count, killed, names: names.join(', ') })
+    })
+    const isShort = row.services.some(({ count, inputs, status }) => !inputs.length && status.counts.sent < count)
+    return isShort ? [t('runs.why.unsent', { broker, count: row.counts.sent }), ...figures] : figures
+  })
+  return sentences.length ? sentences : [t('runs.same')]
+}

@@ -1,0 +1,70 @@
+// Turns a system into the same experiment for each broker. It needs no cluster.
+import { deadLettersOf, isSource } from '../../services/model.js'
+import { read } from '../../setups/scenario.js'
+import { systemOf } from '../../setups/translate-flows.js'
+import { translate } from '../../setups/translate.js'
+
+/**
+ * @typedef {import('../../services/types.js').Service} Service
+ * @typedef {import('../../setups/scenario.js').Scenario} Scenario
+ */
+
+export const MESSAGES = 100
+/** A slow system is sped up, until no service needs longer for its messages. In ms. */
+const WANTED_MS = 10_000
+const RATE_MAX = 1000
+
+/** By how much all times are shortened. @param {Scenario} scenario */
+function paceOf(scenario) {
+  const services = systemOf(scenario)
+  // The broker's own timers would not keep up.
+  const hasTimers =
+    /message-ttl|expires"/.test(JSON.stringify(scenario.rabbitmq.map(({ definitions }) => definitions))) ||
+    services.some(({ options }) => 'delayMs' in options && options.delayMs)
+  const share = MESSAGES / services.filter(isSource).length
+  const times = services.map((one) => {
+    const { rate, workMs, failureRate, retry, instances } = one
+    const waitMs = retry.retries ? failureRate * retry.delayMs : 0
+    return (isSource(one) ? (share * 1000) / rate : MESSAGES * (workMs + waitMs)) / instances
+  })
+  return hasTimers ? 1 : Math.ceil(Math.max(WANTED_MS, ...times) / WANTED_MS)
+}
+
+/** The sources share the messages, and wait for their start. @param {Service[]} services @param {number} pace */
+function paced(services, pace) {
+  const sources = services.filter(isSource)
+  return services.map((one) => {
+    const options = { ...one.options }
+    if ('commitInterval' in options) {
+      // A load generator's messages can't be followed.
+      options.size = 0
+      options.commitInterval = Math.ceil(options.commitInterval / pace)
+    }
+    if (!isSource(one)) {
+      const retry = { ...one.retry, delayMs: Math.ceil(one.retry.delayMs / pace) }
+      return { ...one, options, retry, workMs: one.workMs / pace, running: true }
+    }
+    const count = Math.ceil((MESSAGES - sources.indexOf(one)) / sources.length)
+    const rate = Math.min(RATE_MAX, one.rate * one.instances * pace)
+    return { ...one, options, rate, count: Math.max(0, count), instances: 1, running: false }
+  })
+}
+
+/** @param {Scenario} scenario with one system, which has a source @param {Scenario['broker'][]} brokers */
+export function planOf(scenario, brokers) {
+  const pace = paceOf(scenario)
+  const used = scenario.services.flatMap((one) => [...one.inputs, ...one.outputs, deadLettersOf('kafka', one)])
+  const topics = scenario.topics.filter(({ topic }) => used.some((place) => place?.name === topic))
+  const parts = brokers.map((broker) => {
+    const { scenario: own, notes } = translate({ ...scenario, topics, shown: '', links: [], down: [] }, broker)
+    const services = paced(systemOf(own), pace)
+    const setups = {
+      kafka: { services },
+      // ActiveMQ has the queues of `/`.
+      rabbitmq: { rabbitmq: [{ ...own.rabbitmq[0], vhost: 'compare', services }] },
+      activemq: { activemq: [{ ...own.activemq[0], services }] },
+    }
+    return { scenario: read({ ...own, ...setups[broker] }).scenario, notes }
+  })
+  return { pace, parts }
+}

@@ -1,0 +1,94 @@
+// One broker's part of a comparison. It runs in the page that compare.js opens, whose cluster is thrown away.
+import { app } from '../../app.js'
+import { allowHandlers } from '../../services/handler.js'
+import { groupOf, isSource } from '../../services/model.js'
+import { parseFile } from '../../setups/scenario.js'
+import { systemOf } from '../../setups/translate-flows.js'
+import { servicesOf } from '../services/index.js'
+import { putOn } from '../share/stage.js'
+import { MESSAGES } from './plan.js'
+
+/**
+ * @typedef {import('../../services/types.js').Services} Services
+ * @typedef {import('../../services/types.js').Service} Service
+ * @typedef {object} Outcome
+ * @property {Services['broker']} broker
+ * @property {import('../../services/types.js').Balance} counts
+ * @property {import('../../services/types.js').Loss[]} losses
+ * @property {(Service & { status: import('../../services/types.js').Status })[]} services
+ */
+
+const SEED = 1
+const LOOK_MS = 20
+/** The counts are final after so long without a waiting message, in ms. */
+const SETTLED_MS = 1500
+/** A trial ends when nothing has happened for so long beyond the system's own waits, or else at the limit. In ms. */
+const [STALLED_MS, LIMIT_MS] = [10_000, 180_000]
+const JOIN_MS = 15_000
+
+const pause = () => new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+
+/** A consumer that joins late would cause a rebalance, or miss the first records. @param {Service[]} services */
+function haveJoined(services) {
+  const readers = services.filter((one) => !isSource(one))
+  return readers.every((one) => {
+    const { state, members = [] } = app.store.model.groups.get(groupOf(one)) ?? {}
+    const wanted = readers.reduce((sum, other) => sum + (groupOf(other) === groupOf(one) ? other.instances : 0), 0)
+    return state === 'Stable' && members.length >= wanted
+  })
+}
+
+/** @param {Service} service */
+const sessionOf = ({ options }) => ('sessionTimeout' in options ? options.sessionTimeout : 0)
+
+/** @param {Services} system @returns {Outcome} */
+function outcomeOf(system) {
+  const services = system.list().flatMap((one) => {
+    const status = system.status(one.name)
+    return status ? { ...one, status } : []
+  })
+  return { broker: system.broker, counts: system.counts(), losses: system.losses(), services }
+}
+
+/** The setups share the queue server, so they take turns. @type {Promise<unknown>} */
+let built = Promise.resolve()
+
+/**
+ * @param {string} file a scenario whose handlers the user has allowed
+ * @param {number} victim the index of the service to kill halfway, or -1
+ * @param {(finished: number) => void} progress
+ */
+export async function trial(file, victim, progress) {
+  const { scenario } = parseFile(file)
+  const services = systemOf(scenario)
+  allowHandlers(services)
+  await (built = built.then(() => putOn(scenario, { signal: new AbortController().signal })))
+  const system = await servicesOf(scenario.broker, scenario.rabbitmq[0]?.vhost)
+  const joinedBy = performance.now() + JOIN_MS
+  while (scenario.broker === 'kafka' && !haveJoined(services) && performance.now() < joinedBy) await pause()
+  system.resetCounts(SEED)
+  await Promise.all(services.filter((one) => isSource(one) && one.count).map(({ name }) => system.start(name)))
+
+  const waits = services.map((one) => (isSource(one) ? 1000 / one.rate : one.workMs + one.retry.delayMs))
+  const began = performance.now()
+  let [toKill, seen, changedAt] = [services[victim], '', began]
+  /** Kafka repeats records only once the session of a killed member has timed out. */
+  let recoveredAt = began
+  for (; ; await pause()) {
+    const outcome = outcomeOf(system)
+    const [{ sent, waiting }, now] = [outcome.counts, performance.now()]
+    const figures = outcome.services.map(({ status }) => status.counts)
+    if (toKill && figures.reduce((sum, one) => sum + one.sent, 0) >= MESSAGES / 2) {
+      await system.crash(toKill.name)
+      await system.start(toKill.name)
+      recoveredAt = now + sessionOf(toKill) + SETTLED_MS
+      toKill = undefined
+    }
+    const print = JSON.stringify([outcome.counts, figures])
+    if (print !== seen) progress(sent - waiting)
+    if (print !== seen) [seen, changedAt] = [print, now]
+    const quietMs = now - Math.max(changedAt, recoveredAt)
+    const isDone = sent >= MESSAGES && !waiting
+    if (quietMs > (isDone ? SETTLED_MS : STALLED_MS + Math.max(...waits)) || now - began > LIMIT_MS) return outcome
+  }
+}
