@@ -52,7 +52,7 @@ test('a router is built by clicking, compared, and opened from its link', { time
   await fill(page, 'dialog', { output2: 'kitchen', handler: ROUTER })
   await submit(page, { retries: '0', deadLetters: false })
   await page.dragAndDrop(card('topic:bar'), '.map-scroll', { targetPosition: { x: 30, y: 30 } })
-  await submit(page, { name: 'barista', failureRate: '40', delayMs: '100' })
+  await submit(page, { name: 'barista', failureRate: '40', delayMs: '250' })
   await says(page, card('service:router'), /discarded ?2 ?error ?line 2/)
   await page.click(`${card('service:router')} .map-face`)
   await says(page, '.map-handler', /line 2: .*no such drink.*3 keys.*tea ?4/)

@@ -44,11 +44,11 @@ export default {
   'runs.comparing': 'Sending the same 100 messages through each broker…',
   'runs.compared': 'The same 100 messages on each broker',
   'runs.comparedKilling': 'The same 100 messages on each broker, with {name} killed halfway',
-  'runs.pace': 'To save time, the services ran at {pace} times their pace.',
+  'runs.pace': 'To save time, the services ran at {pace}× their pace.',
   'runs.needsSource': 'Add a service that sends messages first. It makes the 100 messages.',
   'runs.needsConsent': 'Click {name} and read its handler first. It runs only once you agree.',
   'runs.noCluster': 'The comparison’s own cluster did not answer. It runs in a frame, which this site must allow.',
-  'runs.same': 'The three brokers gave the same result.',
+  'runs.same': 'The three brokers gave the same counts.',
   'runs.why.unsent': 'On {broker}, the sources had sent only {count} when the comparison ended.',
   'runs.why.deadLettered.service':
     'On {broker}, {count} {count:message was|messages were} set aside, and {names} gave up after the last attempt.',

@@ -49,7 +49,7 @@ export default {
   'runs.needsConsent': '먼저 {name} 카드를 클릭해 핸들러를 읽어 보세요. 동의해야 실행됩니다.',
   'runs.noCluster':
     '비교용 클러스터가 응답하지 않았습니다. 이 클러스터는 프레임에서 실행되므로 사이트가 프레임을 허용해야 합니다.',
-  'runs.same': '세 브로커의 결과가 같습니다.',
+  'runs.same': '세 브로커의 집계가 같습니다.',
   'runs.why.unsent': '{broker}에서는 비교가 끝날 때까지 {count}개만 보냈습니다.',
   'runs.why.deadLettered.service':
     '{broker}에서는 메시지 {count}개가 데드 레터가 되었습니다. 마지막 시도 뒤에 포기한 서비스: {names}.',

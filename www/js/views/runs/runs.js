@@ -145,7 +145,7 @@ function comparison(compared) {
   )
   return html`<section data-compared>
     <h2>${killed ? t('runs.comparedKilling', { name: killed }) : t('runs.compared')}</h2>
-    ${table(rows)}
+    <div>${table(rows)}</div>
     <ul>
       ${differencesOf(compared).map((text) => html`<li>${text}</li>`)} ${omissions}
     </ul>
