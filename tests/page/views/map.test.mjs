@@ -327,6 +327,25 @@ test("a subscriber's own queue is a part of its card, and Mermaid has it again",
   ])
 })
 
+test("a service's loss is drawn only if its broker has not reported it", () => {
+  const place = /** @type {const} */ ({ kind: 'queue', name: 'orders' })
+  const losses = [
+    { service: 'payment', cause: 'discarded', count: 2 },
+    { service: 'payment', cause: 'runaway', count: 3 },
+    { place, cause: 'expired', count: 4 },
+    { place, cause: 'removed', count: 5 },
+  ]
+  for (const [broker, discarded] of Object.entries({ rabbitmq: [], activemq: ['discarded 2'] })) {
+    const graph = new Graph()
+    graph.edge(graph.node(place), graph.node({ kind: 'service', name: 'payment' }))
+    graph.addLosses(Object({ broker, losses: () => losses }))
+    assert.deepEqual(
+      [...graph.nodes.values()].map((node) => node.losses.map(({ reason, count }) => `${reason} ${count}`)),
+      [['removed 5'], [...discarded, 'runaway 3']],
+    )
+  }
+})
+
 test('of 1,000 topics, the map draws the bottleneck, and the filter finds any other', () => {
   const graph = new Graph()
   for (let n = 0; n < 1000; n++) {

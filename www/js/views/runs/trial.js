@@ -71,7 +71,8 @@ export async function trial(file, victim, progress) {
 
   const waits = services.map((one) => (isSource(one) ? 1000 / one.rate : one.workMs + one.retry.delayMs))
   const began = performance.now()
-  let [toKill, seen, changedAt] = [services[victim], '', began]
+  let toKill = services.find((_, at) => at === victim)
+  let [seen, changedAt] = ['', began]
   /** Kafka repeats records only once the session of a killed member has timed out. */
   let recoveredAt = began
   for (; ; await pause()) {
