@@ -6,6 +6,7 @@ import { becomes, goTo, openPage, picture, says, violations } from '../../suppor
 import { withOneBroker } from '../one-broker.mjs'
 import { services } from '../services.mjs'
 import { pick, saved, search, submit, toasts, visit } from './message-tools.mjs'
+import { api } from './queue-tools.mjs'
 
 test('a record tells its history, is resent as it was, and loads again from a saved file', async (t) => {
   const query = 'demo=off&lang=en&storage=memory'
@@ -121,4 +122,16 @@ test("a service's dead letters return to its input on each broker", async (t) =>
     await retry()
     await until(`${name} has finished it`, async () => (await counts()).completed === 1)
   }
+
+  const wait = { queue: 'rabbitmq-1-orders.retry', reason: 'expired', 'original-expiration': '10' }
+  for (const death of [{ queue: 'rabbitmq-1-orders', reason: 'rejected' }, wait])
+    await api(page, 'POST', 'exchanges/play/amq.default/publish', {
+      ...{ routing_key: 'rabbitmq-1.dlq', payload: 'old', payload_encoding: 'string' },
+      properties: { headers: { 'x-death': [death] } },
+    })
+  await visit(page, '#/queues/rabbitmq-1.dlq?vhost=play')
+  await says(page, 'main h1', /rabbitmq-1/)
+  await retryAll()
+  await toasts(page, /Nothing was moved/)
+  assert.equal((await api(page, 'GET', 'tabmq/queues/play/rabbitmq-1.dlq/ids')).ready_count, 2)
 })

@@ -106,6 +106,8 @@ export default {
   'queues.headerTable': 'Headers',
   'queues.retry': 'Retry dead letters',
   'queues.retryTitle': 'Move each dead letter back to the queue that it came from',
+  'queues.wouldStrand':
+    'Nothing was moved. Some messages here last expired in a .retry queue, and would stay there for good. Move or delete those first, or retry the others one by one.',
   'queues.retried': {
     one: 'One dead letter is back in its queue. Left here: {left}.',
     other: '{count} dead letters are back in their queues. Left here: {left}.',

@@ -95,6 +95,8 @@ export default {
   'queues.headerTable': '헤더',
   'queues.retry': '데드 레터 재시도',
   'queues.retryTitle': '데드 레터를 원래 있던 큐로 되돌립니다',
+  'queues.wouldStrand':
+    '아무것도 옮기지 않았습니다. 일부 메시지는 마지막으로 .retry 큐에서 만료되어, 되돌리면 그 큐에 계속 남게 됩니다. 그 메시지를 먼저 옮기거나 삭제하세요. 나머지를 하나씩 재시도해도 됩니다.',
   'queues.retried': '데드 레터 {count}개를 원래 큐로 되돌렸습니다. 여기에는 {left}개가 남았습니다.',
   'queues.code.lead':
     'amqplib이나 @cloudamqp/amqp-client를 그대로 써서 큐 서버에 코드를 실행해 보세요. 코드가 만든 큐는 해 보기와 살펴보기에 나타납니다.',

@@ -6,7 +6,7 @@ import { attempt, toast } from '../../kit/toasts.js'
 import { server, path } from '../../queues/server.js'
 import { firstOf, idsOf } from '../messages/queues/api.js'
 import '../messages/queues/browser.js'
-import { failedIn } from '../messages/queues/exact.js'
+import { failedIn, wouldStrand } from '../messages/queues/exact.js'
 import { shortName } from '../messages/queues/history.js'
 import { purge } from './dialogs.js'
 import { QueueRates, figures } from './figures.js'
@@ -115,9 +115,14 @@ function consumerTable(consumers) {
   </section>`
 }
 
+const CHECKED_MAX = 1000
+
 /** @param {Queue} queue */
 const retry = ({ vhost, name }) =>
   attempt(t('queues.retry'), async () => {
+    // Those of an earlier release are the oldest.
+    const oldest = await firstOf(vhost, name, await idsOf(vhost, name), CHECKED_MAX)
+    if (oldest.some(wouldStrand)) throw new Error(t('queues.wouldStrand'))
     /** @type {{ retried: number, left: number }} */
     const { retried, left } = await server.api('POST', path`tabmq/queues/${vhost}/${name}/retry`, {})
     toast(t('queues.retried', { count: retried, left }), 'good')

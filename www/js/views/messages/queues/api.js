@@ -48,9 +48,9 @@ export const readOne = (vhost, queue, id, truncate) =>
 export const publish = (vhost, message) => server.api('POST', path`tabmq/publish/${vhost}`, message)
 
 /** The first ready messages, without their bodies. @param {string} vhost @param {string} queue @param {Ids} ids */
-export async function firstOf(vhost, queue, { ready }) {
+export async function firstOf(vhost, queue, { ready }, count = FIRST_COUNT) {
   const ids = []
-  for (let run = 0; run < ready.length && ids.length < FIRST_COUNT; run += 2)
-    for (let at = 0; at < ready[run + 1] && ids.length < FIRST_COUNT; at++) ids.push(ready[run] + at)
+  for (let run = 0; run < ready.length && ids.length < count; run += 2)
+    for (let at = 0; at < ready[run + 1] && ids.length < count; at++) ids.push(ready[run] + at)
   return [...(await read(vhost, queue, ids, 0)).values()]
 }

@@ -186,6 +186,9 @@ export const deathsOf = (content) =>
 const isWait = (death) =>
   death.reason === 'expired' && 'original-expiration' in death && String(death.queue).endsWith('.retry')
 
+/** True if a retry would leave it in a retry queue, as with the dead letters of 0.5.0's services. @param {Content} content */
+export const wouldStrand = (content) => entriesOf(content).slice(0, 1).some(isWait)
+
 /** The queue to which a retry returns a dead letter of AMQP. @param {Content} content */
 export function failedIn(content) {
   const [latest] = entriesOf(content)
