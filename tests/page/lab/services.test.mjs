@@ -115,6 +115,16 @@ test('names that the Lab takes stay as they are', () => {
   }
 })
 
+test("a note says that a reader's routing key does not vary", () => {
+  const orders = [{ kind: 'queue', name: 'orders' }]
+  const services = [
+    { name: 'source', outputs: orders },
+    { name: 'router', inputs: orders, outputs: [{ kind: 'exchange', name: 'x', routingKey: '{a|b}' }] },
+  ]
+  const { notes } = scriptOf(read({ brokers: 1, broker: 'rabbitmq', rabbitmq: [{ services }] }).scenario)
+  assert.match(notes.join(' '), /can’t vary a routing key, so “{a\|b}” is always “a”/)
+})
+
 const many = (count, make) => Array.from({ length: count }, (_, at) => make(at + 1))
 /** Names that differ only in their last letter. */
 const longest = (length, end) => 'x'.repeat(length - 1) + end

@@ -339,8 +339,8 @@ export class Writer {
   /** @param {Place} place */
   #target({ kind, name, routingKey = '' }) {
     if (this.broker === 'activemq') return `/${kind}/${this.#destination(name)}`
-    // A reader of the Lab gives all its messages the same key.
-    const key = this.#renamed(routingKey, fill(routingKey, 1))
+    const key = fill(routingKey, 1)
+    if (key !== routingKey) this.notes.add(t('labSetup.oneKey', { wanted: routingKey, key }))
     const { max } = this.#tight.has(key) ? fieldOf('bind', 'pattern') : fieldOf('worker', 'outputs')
     if (name) return `/${kind}/${this.name(name)}${key && `/${this.#routingKey(key, max)}`}`
     this.declare({ kind: 'queue', name: key })

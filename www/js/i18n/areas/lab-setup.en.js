@@ -18,6 +18,7 @@ export default {
   'labSetup.handlers':
     "The Lab can't run handlers. Instead, these services copy each message to all of their outputs: {names}.",
   'labSetup.renamed': '“{wanted}” is called {name} in the Lab.',
+  'labSetup.oneKey': 'In the Lab, a service with an input can’t vary a routing key, so “{wanted}” is always “{key}”.',
   'labSetup.bounded': '{name} gets {field}={value}, because the Lab allows {min} to {max}.',
   'labSetup.lacks': 'The Lab ignores these settings of {name}: {settings}.',
   'labSetup.policy': 'The Lab ignores the policy {name}.',

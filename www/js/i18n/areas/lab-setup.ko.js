@@ -19,6 +19,8 @@ export default {
   'labSetup.handlers':
     '자유 실험에서는 핸들러를 실행할 수 없습니다. 대신 다음 서비스는 각 메시지를 모든 출력에 복사합니다: {names}.',
   'labSetup.renamed': '자유 실험에서 “{wanted}”의 이름은 {name}입니다.',
+  'labSetup.oneKey':
+    '자유 실험에서 입력이 있는 서비스는 라우팅 키를 바꿔 가며 보낼 수 없어, “{wanted}” 대신 항상 “{key}” 키를 씁니다.',
   'labSetup.bounded': '자유 실험의 허용 범위가 {min}~{max}이므로 {name}에는 {field}={value} 설정을 씁니다.',
   'labSetup.lacks': '자유 실험은 {name}의 다음 설정을 무시합니다: {settings}.',
   'labSetup.policy': '자유 실험은 정책 {name}{을/를} 무시합니다.',
