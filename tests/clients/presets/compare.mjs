@@ -1,4 +1,4 @@
-// `make compare`: the saved programs of the page's three systems do the same with the real brokers as with tabmq.
+// `make compare`: the saved programs of the page's systems do the same with the real brokers as with tabmq.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect } from 'node:net'

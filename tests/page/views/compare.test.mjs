@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, temporaryProfile } from '../../support/browser.mjs'
-import { becomes, openPage, picture, says, violations } from '../../support/page.mjs'
+import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
 import { services } from '../services.mjs'
 import { linkMadeIn } from './exported.mjs'
@@ -82,6 +82,11 @@ test('a router is built by clicking, compared, and opened from its link', { time
   )
   await picture(page, 'map-compare.png')
   assert.deepEqual(await violations(page), [])
+  const size = page.viewportSize()
+  await page.setViewportSize({ width: 390, height: 800 })
+  const heading = await page.$eval('[data-column=sent]', (one) => parseFloat(getComputedStyle(one).fontSize))
+  assert.ok(heading >= 11, `${heading} px`)
+  if (size) await page.setViewportSize(size)
 
   const [kafka] = await compare(page, 'router')
   assert.deepEqual([kafka[0], kafka[4]], [100, 0])
@@ -90,6 +95,9 @@ test('a router is built by clicking, compared, and opened from its link', { time
   assert.deepEqual(await services(page).stateOf('router'), state)
   await says(page, '[data-balance] [data-count=sent]', /^8$/)
   assert.deepEqual(await services(page, 'activemq').list(), [])
+  assert.doesNotMatch(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage])), /compare-/)
+  await page.click('[data-do=clear-state]')
+  await says(page, '.map-handler', /0 keys/)
   const link = await linkMadeIn(page)
   await page.close()
 
@@ -98,6 +106,11 @@ test('a router is built by clicking, compared, and opened from its link', { time
   await says(guest, '[data-sentence]', /Click router to read its handler/)
   await guest.click('[data-do=compare]')
   await says(guest, '[data-note=run]', /read its handler first/)
+  assert.equal(guest.frames().length, 1)
+  await goTo(guest, 'share')
+  await guest.click('[data-do=save-program]')
+  await says(guest, 'dialog', /Read and allow the handler of router first/)
+  await guest.keyboard.press('Escape')
   for (const name of ['shop', 'router']) {
     await guest.click(`${card(`service:${name}`)} .map-face`)
     await guest.click('.map-dock [data-do=start]')

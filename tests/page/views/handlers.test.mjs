@@ -134,9 +134,22 @@ test('the handlers of a link run only after a click', { timeout: 180_000 }, asyn
       return (await stateOf(system, 'payment'))[id].charges
     }
     assert.equal(await chargesAfterCrash(), 2)
+    await becomes(async () => (await system.counts()).repeated, 1)
     await edit(page, 'rabbitmq', await system.get('payment'))
     await submit(page, { start: 'once' })
     assert.equal(await chargesAfterCrash(), 1)
+    await becomes(async () => (await system.counts()).repeated, 2)
+    await page.close()
+  })
+
+  await t.test('on Kafka too, that order counts as repeated', async () => {
+    const { page, system } = await open('kafka', 'twice', 'apply')
+    const twice = async () => Object.values(await stateOf(system, 'payment')).filter(({ charges }) => charges > 1)
+    await until('an order is charged', async () => (await system.stateOf('payment')).rows.length)
+    await system.crash('payment')
+    await system.start('payment')
+    await until('it is repeated', async () => (await system.counts()).repeated, { timeoutMs: 60_000 })
+    assert.equal((await twice())[0].charges, 2)
     await page.close()
   })
 

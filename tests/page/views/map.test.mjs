@@ -332,16 +332,20 @@ test("a service's loss is drawn only if its broker has not reported it", () => {
   const losses = [
     { service: 'payment', cause: 'discarded', count: 2 },
     { service: 'payment', cause: 'runaway', count: 3 },
-    { place, cause: 'expired', count: 4 },
-    { place, cause: 'removed', count: 5 },
+    // The queue has a TTL, but five were purged.
+    { place, cause: 'expired', count: 9 },
   ]
   for (const [broker, discarded] of Object.entries({ rabbitmq: [], activemq: ['discarded 2'] })) {
     const graph = new Graph()
     graph.edge(graph.node(place), graph.node({ kind: 'service', name: 'payment' }))
+    graph.lose(graph.node(place), { reason: 'expired', count: 4, isPartial: false })
     graph.addLosses(Object({ broker, losses: () => losses }))
     assert.deepEqual(
       [...graph.nodes.values()].map((node) => node.losses.map(({ reason, count }) => `${reason} ${count}`)),
-      [['removed 5'], [...discarded, 'runaway 3']],
+      [
+        ['expired 4', 'removed 5'],
+        [...discarded, 'runaway 3'],
+      ],
     )
   }
 })

@@ -110,8 +110,9 @@ export function topologyOf(scene, instances) {
       const [place, limits] = [placeOf(subscription), queueOf(subscription)?.limits]
       if (scene.consumers.some(({ queue, tag }) => queue === place.name && !ownerOf(tag))) return 'completed'
       const isCapped = typeof (limits?.max_length ?? limits?.max_length_bytes) === 'number'
-      const cause = typeof limits?.message_ttl === 'number' ? 'expired' : isCapped ? 'overflowed' : 'removed'
-      return cause !== 'removed' && keepsRejected(subscription) ? 'deadLettered' : { place, cause }
+      const hasTtl = typeof limits?.message_ttl === 'number'
+      if ((hasTtl || isCapped) && keepsRejected(subscription)) return 'deadLettered'
+      return { place, cause: hasTtl === isCapped ? 'removed' : hasTtl ? 'expired' : 'overflowed' }
     },
   }
 }

@@ -76,6 +76,7 @@ export class Accounts {
     } else if ('marks' in report) {
       const { type, count, input, marks } = report
       const subscription = subscriptions[input] ?? ''
+      if (type === 'interrupted') return marks.forEach((mark) => ledger.interrupted(mark, subscription))
       const isKept = type === 'dropped' && topologies.some((one) => one.keepsRejected(subscription))
       const fate = isKept ? 'deadLettered' : type === 'dropped' || type === 'runaway' ? 'lost' : type
       if (fate === 'lost') ledger.lose({ service: service.name, cause: type === 'runaway' ? type : 'discarded' }, count)

@@ -10,7 +10,8 @@ import { isFromOutside, remember } from './messages.js'
  * @typedef {'completed' | 'deadLettered' | 'lost' | 'waiting' | 'unchecked'} Fate
  * @typedef {{ parent: Part | null, index: number, times: number }} Origin one send of the parent, which a repeat makes again
  * @typedef {{ route: string, subscription: string, origins: Origin[], completed: number, deadLettered: number, lost: number,
- *   vanished: { fate: 'completed' | 'deadLettered' | 'lost', loss: Loss | null } | null, since: number }} Part
+ *   vanished: { fate: 'completed' | 'deadLettered' | 'lost', loss: Loss | null } | null, since: number,
+ *   isInterrupted: boolean }} Part
  * @typedef {{ id: string, parts: Part[], isSent: boolean, isUnchecked: boolean, isReordered: boolean,
  *   counted: (keyof import('./types.js').Balance)[] }} Message
  */
@@ -90,6 +91,11 @@ export class Ledger {
     return false
   }
 
+  /** A service has begun its work on it, and has ended before it was settled. @param {import('./types.js').Mark} mark @param {string} subscription */
+  interrupted({ id, route }, subscription) {
+    this.#part(this.#message(id), route, subscription).isInterrupted = true
+  }
+
   /** @param {Omit<Loss, 'count'>} where */
   lose(where, count = 1) {
     const name = JSON.stringify([where.service, where.place?.kind, where.place?.name, where.cause])
@@ -154,7 +160,7 @@ export class Ledger {
     for (const name of message.counted) this.balance[name]--
     message.counted = isSent ? ['sent', fate] : []
     if (isSent && isReordered) message.counted.push('reordered')
-    if (isSent && parts.some((part) => part.completed > copiesOf(part, known))) message.counted.push('repeated')
+    if (isSent && parts.some((part) => isRepeated(part, known))) message.counted.push('repeated')
     for (const name of message.counted) this.balance[name]++
     if (fate === 'waiting') {
       this.#finished.delete(id)
@@ -192,6 +198,7 @@ export class Ledger {
       lost: 0,
       vanished: null,
       since: this.#looks,
+      isInterrupted: false,
     }
     parts.push(part)
     return part
@@ -213,6 +220,12 @@ function copiesOf(part, known = new Map()) {
     known.set(part, sum || 1)
   }
   return known.get(part) ?? 1
+}
+
+/** @param {Part} part @param {Map<Part, number>} known */
+function isRepeated(part, known) {
+  const { isInterrupted, completed, deadLettered, lost } = part
+  return completed > copiesOf(part, known) || (isInterrupted && completed + deadLettered + lost > 0)
 }
 
 /** @param {Part} part @param {Map<Part, number>} [known] @returns {Fate} */

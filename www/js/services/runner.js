@@ -46,6 +46,7 @@ export class Runner {
   #results = 0
   /** How many messages it has sent because of each id. @type {Map<string, number>} */ #descendants = new Map()
   /** @type {Set<Promise<unknown>>} */ #busy = new Set()
+  /** The messages whose work has begun, and that it still has to settle. @type {Set<Incoming>} */ #begun = new Set()
   isEnded = false
   /** Of a source. `skipped`: due, but more than a second late. */
   figures = { sent: 0, acked: 0, failed: 0, inFlight: 0, skipped: 0 }
@@ -77,16 +78,17 @@ export class Runner {
   /**
    * Works on messages, and settles them in their order. Call it again only when it has resolved.
    * @param {Incoming[]} messages @param {() => boolean} [isRevoked] true once another instance gets the rest
+   * @returns {Promise<void>}
    */
   handle(messages, isRevoked = () => false) {
-    return this.#track(this.#handle(messages, isRevoked))
+    return this.#track(this.#handle(messages, isRevoked).then(() => this.report('interrupted', [...this.#begun])))
   }
 
   /** Sends the outputs of messages whose work is done, and then acknowledges them. @param {Incoming[]} messages @returns {Promise<void>} */
   async complete(messages) {
     if (!messages.length || this.isEnded) return
     const { service } = this
-    if (service.handler) return this.#handle(messages, () => false)
+    if (service.handler) return this.handle(messages)
     const fresh = service.outputs.length ? messages.filter((message) => !hasPassed(service, message)) : []
     const runaways = new Set(fresh.filter((message) => this.#isRunaway(message, service.outputs.length)))
     const results = fresh
@@ -102,8 +104,9 @@ export class Runner {
     for (const message of messages) message.ack()
   }
 
-  /** Tells how messages have ended. @param {import('./types.js').Ending} type @param {Incoming[]} messages */
+  /** Tells how the work on messages has ended. @param {import('./types.js').Ending | 'interrupted'} type @param {Incoming[]} messages */
   report(type, messages) {
+    for (const message of messages) this.#begun.delete(message)
     for (const input of new Set(messages.map((message) => message.input))) {
       const own = messages.filter((message) => message.input === input)
       this.#adapter.report({ type, input, count: own.length, marks: own.flatMap(marksOf) })
@@ -160,6 +163,7 @@ export class Runner {
       }
       return
     }
+    for (const message of messages) this.#begun.add(message)
     if (this.service.workMs) await this.#wait(() => this.service.workMs * messages.length)
     /** @type {Incoming[]} */ const succeeded = []
     for (const message of messages) {
@@ -191,6 +195,7 @@ export class Runner {
   async #decide(message, attempt) {
     const sends = this.#fails(message, attempt) ? 'failed' : await this.#ask(message)
     if (sends === 'held') return this.complete([message]).then(() => true)
+    this.#begun.add(message)
     const isRunaway = sends !== 'failed' && sends.length > 0 && this.#isRunaway(message, sends.length)
     if (sends !== 'failed' && !isRunaway && !(await this.#forward(this.#chosen(message, sends)))) return true
     await this.#wait(() => this.service.workMs)
@@ -265,7 +270,7 @@ export class Runner {
         return this.#persist(async () =>
           this.report((await message.giveUp(attempt)) ? 'deadLettered' : 'dropped', [message]),
         )
-      if (retryLater) return this.#persist(() => retryLater(attempt + 1))
+      if (retryLater) return this.#persist(() => retryLater(attempt + 1).then(() => this.#begun.delete(message)))
       await this.#wait(() => this.service.retry.delayMs + (this.service.handler ? 0 : this.service.workMs))
       if (this.service.handler) {
         if (await this.#decide(message, attempt + 1)) return
@@ -326,7 +331,7 @@ export class Runner {
     })
   }
 
-  /** @param {Promise<unknown>} work */
+  /** @template T @param {Promise<T>} work */
   #track(work) {
     this.#busy.add(work)
     return work.finally(() => this.#busy.delete(work))

@@ -188,7 +188,7 @@ export interface Balance {
   waiting: number
   /** Not followed: generated without headers, routed by headers or a plugin's exchange, or too many for the page. */
   unchecked: number
-  /** Sent messages of which a service has completed a part twice. */
+  /** Sent messages of which a service has completed a part twice, or has settled one whose work had been interrupted. */
   repeated: number
   /** Sent messages of which a service has completed a part after a later one with the same source, route and key. */
   reordered: number
@@ -200,8 +200,8 @@ export interface Loss {
   place?: Place
   /**
    * `discarded` and `runaway` happen at a service. The last three are found by comparing the backlog with the messages that should
-   * wait, about three seconds later, and named after the queue's limits. `removed` is a purge, a deletion, Kafka's retention, or
-   * a broker or consumer that has crashed with messages that were not stored.
+   * wait, about three seconds later, and guessed from the queue's limits. That is only certain where nobody purges or moves
+   * messages, as in a comparison. `removed` claims no cause.
    */
   cause: 'discarded' | 'runaway' | 'unroutable' | 'expired' | 'overflowed' | 'removed'
   count: number
@@ -344,7 +344,7 @@ export type Copy = {
 export type Ending = 'completed' | 'deadLettered' | 'dropped' | 'runaway'
 
 export type Report =
-  | { type: Ending; count: number; input: number; marks: Mark[] }
+  | { type: Ending | 'interrupted'; count: number; input: number; marks: Mark[] }
   | { type: 'stored'; count: number; output: number; copies: Copy[] }
   | { type: 'sent'; count: number; ids: string[] }
   | { type: 'failed'; count: number }

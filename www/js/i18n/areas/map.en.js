@@ -79,7 +79,8 @@ export default {
   'map.loss.runaway': 'runaway',
   'map.loss.removed': 'removed',
   'map.say.lost.runaway': '{place} stopped what had exceeded the limit of steps or descendants.',
-  'map.say.lost.removed': 'They left {place} before a service had finished with them.',
+  'map.say.lost.removed':
+    'They left {place} before a service had finished with them, which also counts if they were moved elsewhere.',
   'map.state.finished': 'all sent',
   'map.handler': 'handler',
   'map.handlerWaits': 'waits',
@@ -88,6 +89,7 @@ export default {
   'map.say.consent': 'Click {service} to read its handler, which runs only once you agree.',
   'map.consent': 'This code came from a link or a file. Run it only if you trust it.',
   'map.allow': 'Run this handler',
+  'map.clearState': 'Empty the state',
   'map.stateKeys': 'Its state has {count} {count:key|keys}.',
   'map.stateLatest': 'These {count} have changed last.',
   'map.stateForgotten': 'Forgotten to make room: {count}.',

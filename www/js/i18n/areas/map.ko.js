@@ -79,7 +79,8 @@ export default {
   'map.loss.runaway': '폭주',
   'map.loss.removed': '사라짐',
   'map.say.lost.runaway': '{place} 서비스가 단계 수나 파생 메시지 수의 한도를 넘은 메시지를 멈췄습니다.',
-  'map.say.lost.removed': '서비스가 처리를 마치기 전에 {place}에서 사라졌습니다.',
+  'map.say.lost.removed':
+    '서비스가 처리를 마치기 전에 {place}에서 사라졌습니다. 다른 곳으로 옮겨진 메시지도 여기에 포함됩니다.',
   'map.state.finished': '모두 보냄',
   'map.handler': '핸들러',
   'map.handlerWaits': '대기',
@@ -88,7 +89,8 @@ export default {
   'map.say.consent': '{service} 카드를 클릭해 핸들러를 읽어 보세요. 동의해야 실행됩니다.',
   'map.consent': '링크나 파일에서 온 코드입니다. 믿을 수 있을 때만 실행하세요.',
   'map.allow': '이 핸들러 실행',
+  'map.clearState': 'state 비우기',
   'map.stateKeys': 'state에 키가 {count}개 있습니다.',
   'map.stateLatest': '가장 최근에 바뀐 {count}개입니다.',
-  'map.stateForgotten': '자리를 내려고 {count}개를 지웠습니다.',
+  'map.stateForgotten': '공간이 부족해 오래된 키 {count}개를 지웠습니다.',
 }

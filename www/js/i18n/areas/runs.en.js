@@ -62,10 +62,11 @@ export default {
   'runs.why.unchecked.other':
     'On {broker}, {count} {count:message was|messages were} routed in a way that the page can’t follow.',
   'runs.why.repeated.uncommitted':
-    'On {broker}, {count} {count:message was|messages were} completed twice by {names}: after its crash, {killed} went back to its last committed offsets.',
+    'On {broker}, {count} {count:message was|messages were} repeated: after its crash, {killed} went back to its last committed offsets.',
   'runs.why.repeated.unacked':
-    'On {broker}, {count} {count:message was|messages were} completed twice by {names}: after its crash, {killed} got again what it had not acked.',
-  'runs.why.repeated.other': 'On {broker}, {count} {count:message was|messages were} completed twice by {names}.',
+    'On {broker}, {count} {count:message was|messages were} repeated: after its crash, {killed} got again what it had not acked.',
+  'runs.why.repeated.other':
+    'On {broker}, {count} {count:message was|messages were} repeated, although no service was killed.',
   'runs.why.reordered.retry':
     'On {broker}, {count} {count:message was|messages were} overtaken: the failed attempts of {names} waited in a retry queue, while later messages went on.',
   'runs.why.reordered.instances':

@@ -60,10 +60,10 @@ export default {
   'runs.why.waiting.other': '{broker}에서는 비교가 끝날 때 메시지 {count}개가 아직 대기 중이었습니다.',
   'runs.why.unchecked.other': '{broker}에서는 메시지 {count}개의 경로를 페이지가 추적하지 못했습니다.',
   'runs.why.repeated.uncommitted':
-    '{broker}에서는 {killed} 서비스가 강제 종료 뒤 마지막으로 커밋한 오프셋부터 다시 읽어, 메시지 {count}개를 두 번 완료했습니다: {names}.',
+    '{broker}에서는 {killed} 서비스가 강제 종료 뒤 마지막으로 커밋한 오프셋부터 다시 읽어, 메시지 {count}개가 중복 처리되었습니다.',
   'runs.why.repeated.unacked':
-    '{broker}에서는 {killed} 서비스가 강제 종료 뒤 ack하지 않은 메시지를 다시 받아, 메시지 {count}개를 두 번 완료했습니다: {names}.',
-  'runs.why.repeated.other': '{broker}에서는 다음 서비스가 메시지 {count}개를 두 번 완료했습니다: {names}.',
+    '{broker}에서는 {killed} 서비스가 강제 종료 뒤 ack하지 않은 메시지를 다시 받아, 메시지 {count}개가 중복 처리되었습니다.',
+  'runs.why.repeated.other': '{broker}에서는 강제 종료 없이도 메시지 {count}개가 중복 처리되었습니다.',
   'runs.why.reordered.retry':
     '{broker}에서는 메시지 {count}개의 순서가 바뀌었습니다. {names} 서비스에서 실패한 메시지가 재시도 큐에서 기다리는 동안 뒤의 메시지가 앞질렀습니다.',
   'runs.why.reordered.instances':

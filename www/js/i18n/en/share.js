@@ -78,6 +78,8 @@ export default {
   'share.notCopied': 'The browser did not allow copying. Copy the link from the field.',
   'share.showCode': 'QR code',
   'share.saveProgram': 'Save as a program',
+  'share.needsConsent':
+    'Read and allow the handler of {name} first. It came from a link or a file, and a program would give it access to your computer.',
   'share.programHint': 'A Node.js program that builds and runs this broker’s setup with {client}.',
   'share.programOfVhost': 'A Node.js program that builds and runs the virtual host {vhost} with {client}.',
   'share.saveDefinitions': 'Save definitions.json',

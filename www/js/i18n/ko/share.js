@@ -75,6 +75,8 @@ export default {
   'share.notCopied': '브라우저가 복사를 허용하지 않았습니다. 입력란에서 링크를 직접 복사하세요.',
   'share.showCode': 'QR 코드',
   'share.saveProgram': '프로그램으로 저장',
+  'share.needsConsent':
+    '먼저 {name} 서비스의 핸들러를 읽고 허용하세요. 링크나 파일에서 온 코드이며, 프로그램으로 실행하면 내 컴퓨터에 접근할 수 있습니다.',
   'share.programHint': '이 브로커의 구성을 만들고 실행하는 Node.js 프로그램입니다({client} 사용).',
   'share.programOfVhost': '가상 호스트 {vhost}의 구성을 만들고 실행하는 Node.js 프로그램입니다({client} 사용).',
   'share.saveDefinitions': 'definitions.json 저장',

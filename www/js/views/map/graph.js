@@ -118,8 +118,12 @@ export class Graph {
       const [before, after] = [node.ins.map(({ from }) => from), node.outs.map(({ to }) => to)]
       // A service of RabbitMQ gives up by rejecting, which its queue counts.
       const isOwnDiscard = cause === 'discarded' && services.broker !== 'rabbitmq' && !isDrawn(before, cause)
-      if (cause === 'runaway' || isOwnDiscard || (cause === 'removed' && !isDrawn(after, 'deleted')))
-        this.lose(node, { reason: cause, count, isPartial: false })
+      if (cause === 'runaway' || isOwnDiscard) this.lose(node, { reason: cause, count, isPartial: false })
+      if (!place || cause === 'unroutable' || isDrawn(after, 'deleted')) continue
+      // Only the broker knows why messages have left a queue.
+      const explained = node.losses.filter(({ reason }) => reason === 'expired' || reason === 'overflowed')
+      const rest = count - sum(explained.map((loss) => (loss.isPartial ? Infinity : loss.count)))
+      if (rest > 0) this.lose(node, { reason: 'removed', count: rest, isPartial: false })
     }
   }
 

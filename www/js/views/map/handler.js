@@ -25,6 +25,14 @@ export function handlerPanel(services, { name, own, status }) {
   const { handlerError: error, failure } = status
   const line = error?.line ? own.handler.split('\n')[error.line - 1] : ''
   const { rows, forgottenKeys } = services.stateOf(name)
+  const clear = html`<button
+    type="button"
+    class="small"
+    data-do="clear-state"
+    @click=${() => attempt(t('map.clearState'), () => services.clearState(name))}
+  >
+    ${t('map.clearState')}
+  </button>`
   return html`<section class="map-handler">
     ${error ? html`<p class="bad" data-error>${failure} <code>${clipped(line ?? '', CELL_CHARS)}</code></p>` : ''}
     <p class="hint">
@@ -32,7 +40,7 @@ export function handlerPanel(services, { name, own, status }) {
       ${rows.length > ROWS_MAX ? t('map.stateLatest', { count: ROWS_MAX }) : ''}
       ${forgottenKeys ? t('map.stateForgotten', { count: forgottenKeys }) : ''}
     </p>
-    ${rows.length ? table(rows.slice(0, ROWS_MAX)) : ''}
+    ${rows.length ? [table(rows.slice(0, ROWS_MAX)), clear] : ''}
   </section>`
 }
 

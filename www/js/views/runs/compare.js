@@ -1,6 +1,7 @@
 // Sends the same messages through a system on each broker. That happens in a hidden copy of the page with a cluster in
 // memory, so the user's services, state and messages play no part, and removing the frame ends it all.
 import { t } from '../../i18n/index.js'
+import { needsConsent } from '../../services/handler.js'
 import { randomHex } from '../../services/messages.js'
 import { isSource } from '../../services/model.js'
 import { fileOf } from '../../setups/scenario.js'
@@ -42,7 +43,8 @@ export async function compare(services, killed, { signal, progress }) {
   // A setup also has services for the durable subscriptions of other clients.
   for (const setup of all.activemq) setup.services = setup.services.filter(({ name }) => services.get(name))
   const system = systemOf(all)
-  const unseen = system.find(({ name }) => services.status(name)?.needsConsent)
+  // The frame runs every handler that it is given, so this checks the very texts that go there.
+  const unseen = system.find(({ handler }) => needsConsent(handler))
   if (unseen) throw new Error(t('runs.needsConsent', { name: unseen.name }))
   if (!system.some(isSource)) throw new Error(t('runs.needsSource'))
   const { pace, parts } = planOf(all, [...BROKERS])
@@ -51,7 +53,7 @@ export async function compare(services, killed, { signal, progress }) {
   signal.throwIfAborted()
   const frame = Object.assign(document.createElement('iframe'), { className: 'runs-frame', inert: true })
   const options = { name: `compare-${randomHex(8)}`, storage: 'memory', embed: '1', demo: 'off' }
-  frame.src = `${location.pathname}?${new URLSearchParams({ ...options, lang: document.documentElement.lang })}#/map`
+  frame.src = `${location.origin}${location.pathname}?${new URLSearchParams({ ...options, lang: document.documentElement.lang })}#/map`
   document.body.append(frame)
   const end = AbortSignal.any([signal, AbortSignal.timeout(LIMIT_MS)])
   /** @type {Promise<never>} */

@@ -27,11 +27,7 @@ const REASONS = {
     return manual.length ? { cause: 'manual', names: manual } : { cause: 'other' }
   },
   unchecked: () => ({ cause: 'other' }),
-  repeated(row, killed) {
-    const names = namesIn(row, ({ status }) => status.counts.repeated)
-    if (!killed) return { cause: 'other', names }
-    return { cause: row.broker === 'kafka' ? 'uncommitted' : 'unacked', names }
-  },
+  repeated: ({ broker }, killed) => ({ cause: !killed ? 'other' : broker === 'kafka' ? 'uncommitted' : 'unacked' }),
   reordered(row) {
     const retried = namesIn(row, (one) => {
       const { failed, deadLettered, dropped } = one.status.counts

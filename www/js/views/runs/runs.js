@@ -1,6 +1,7 @@
 // `<tabmq-runs broker vhost>`, below the map: the balance of its system, and the comparison of the brokers.
 import { html } from 'lit'
 import { app } from '../../app.js'
+import { host } from '../../host.js'
 import { addTexts, number, t } from '../../i18n/index.js'
 import { Job } from '../../kit/job.js'
 import { clipped } from '../../kit/parts.js'
@@ -67,9 +68,11 @@ class Runs extends View {
     const [{ services, broker }, run] = [this, this.#run]
     if (!services) return ''
     const counts = services.isElsewhere ? null : services.counts()
+    // The package's build has no page of its own to open in a frame.
+    const canCompare = !host && app.source.can('queues')
     return html`<section aria-label=${t('runs.title')}>
         <div data-balance>${table([{ broker, counts }])}</div>
-        ${app.source.can('queues') ? this.#form(services) : ''} ${this.#job.view('run')}
+        ${canCompare ? this.#form(services) : ''} ${this.#job.view('run')}
         ${this.#compared?.print === printOf(services) ? comparison(this.#compared) : ''}
       </section>
       ${

@@ -9,6 +9,8 @@ import { hasUrl, route } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { checkSetup } from '../../queues/setup-check.js'
+import { needsConsent } from '../../services/handler.js'
+import { systemOf } from '../../setups/translate-flows.js'
 import { broker } from '../../shell/broker.js'
 import { addressOfProgram } from '../code/link.js'
 import { layersQuery, played } from '../picture/layers.js'
@@ -208,6 +210,8 @@ class LinkPanel extends View {
 
   #saveProgram() {
     return this.#save(`${broker()}-setup.mjs`, async (scenario) => {
+      const unseen = systemOf(scenario).find(({ handler }) => needsConsent(handler))
+      if (unseen) throw new Error(t('share.needsConsent', { name: unseen.name }))
       if (scenario.broker === 'kafka') return (await import('./programs/kafkajs.js')).kafkajsProgram(scenario)
       if (scenario.broker === 'rabbitmq')
         return (await import('./programs/amqplib.js')).amqplibProgram(
