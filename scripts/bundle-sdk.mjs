@@ -12,7 +12,7 @@
 //   amqplib.cjs   the npm package amqplib; loaded for a migration to RabbitMQ
 //   keystores.cjs   the npm packages jks-js and node-forge; loaded for a Java keystore
 //   amqp.js, amqp.inline.js, amqp.lazy.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
-//   jobs.js and so on   `tabmq/jobs`; each imports the amqp file with the same ending
+//   jobs.js and so on   `tabmq/jobs`; each imports the amqp file with the same ending. jobs.lazy.js loads jobs.js on demand
 //   registry.js and so on   `tabmq/registry`, in the same variants; registry-thread.js serves its port
 //   amqp-shims.js and amqp-plugin.js   let amqplib run in a page; kafkajs-shims.js and kafkajs-plugin.js do that for kafkajs
 //   model.js and archive.js   other parts that only the page (www/js) uses
@@ -230,6 +230,11 @@ _wasm.load = async () => (await import('./${prefix}inline.js'))._wasm.load()
   await writeFile(join(out, `${prefix}lazy.js`), entry)
 }
 
+/** Angular warns of an initial bundle above 500 kB. */
+const LAZY_JOBS = `import './amqp.lazy.js'
+export const openJobs = async (...given) => (await import('./jobs.js')).openJobs(...given)
+`
+
 /** The default of Vite's `build.assetsInlineLimit`. Its query `?no-inline` would change the URL that service workers cache. */
 const INLINE_LIMIT_BYTES = 4096
 const HUB_PADDING = `// Padding: Vite turns a smaller file into a data: URL, which tabs can't share.\n//${'.'.repeat(INLINE_LIMIT_BYTES)}\n`
@@ -342,7 +347,8 @@ async function bundleQueues() {
   await bundle('amqplib.cjs', { format: 'cjs', source: 'node/migrate/rabbitmq/amqplib.js', node: true })
   await bundle('keystores.cjs', { format: 'cjs', source: 'node/config/services/keystores.cjs', node: true })
   await bundleAmqp()
-  for (const name of ['jobs.js', 'jobs.inline.js', 'jobs.lazy.js', 'jobs.node.js', 'jobs.node.cjs'])
+  await writeFile(join(out, 'jobs.lazy.js'), LAZY_JOBS)
+  for (const name of ['jobs.js', 'jobs.inline.js', 'jobs.node.js', 'jobs.node.cjs'])
     await bundle(name, {
       format: name.endsWith('.cjs') ? 'cjs' : 'esm',
       source: 'jobs.js',

@@ -32,8 +32,11 @@ test("a build with Angular's conditions loads the wasm from lazy chunks", { time
     metafile: true,
     outdir,
   })
-  const initial = Object.entries(metafile.outputs).filter(([path]) => !basename(path).includes('inline'))
-  const initialBytes = initial.reduce((sum, [, { bytes }]) => sum + bytes, 0)
+  const initial = new Set(Object.keys(metafile.outputs).filter((path) => basename(path) === 'stdin.js'))
+  for (const output of initial)
+    for (const { path, kind } of metafile.outputs[output].imports) if (kind === 'import-statement') initial.add(path)
+  const initialBytes = [...initial].reduce((sum, path) => sum + metafile.outputs[path].bytes, 0)
+  t.diagnostic(`${initialBytes} bytes`)
   assert.ok(initialBytes < 500_000, `${initialBytes} bytes are more than half of Angular's default budget`)
 
   const site = await startSite(t, { '/app/': outdir })
