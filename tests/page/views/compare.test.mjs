@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, temporaryProfile } from '../../support/browser.mjs'
-import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+import { becomes, goTo, openPage, picture, says, switchTo, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
 import { services } from '../services.mjs'
 import { linkMadeIn } from './exported.mjs'
@@ -120,4 +120,61 @@ test('a router is built by clicking, compared, and opened from its link', { time
   await picture(guest, 'map-consent.png')
   await guest.click('[data-do=allow]')
   await says(guest, card('topic:kitchen'), /stored ?2/)
+})
+
+test('a preset starts clean, and a system keeps its own notes and dead letters', { timeout: 140_000 }, async (t) => {
+  const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'map' })
+  /** @param {string} id */
+  async function choose(id) {
+    await page.click('tabmq-map [data-do=presets]')
+    await page.click(`[data-preset=${id}]`)
+  }
+  const [topic, queue] = ['topic', 'queue'].map((kind) => [{ kind, name: 'orders' }])
+  for (const broker of ['kafka', 'activemq']) {
+    await switchTo(page, broker)
+    const system = services(page, broker)
+    await system.put({ name: 'old', outputs: broker === 'kafka' ? topic : queue, text: 'stale', rate: 100, count: 20 })
+    await says(page, card('service:old'), /all sent/)
+    await choose('twice')
+    if (broker === 'activemq') await says(page, 'dialog:last-of-type', /deletes the messages in: orders/)
+    await page.click('[data-answer=anyway]')
+    await page.click(`${card('service:payment')} .map-face`)
+    await says(page, '.map-state', /order 1/)
+    assert.doesNotMatch(await page.innerText('.map-state'), /stale/)
+    if (broker === 'activemq') break
+    await system.crash('payment')
+    await system.start('payment')
+    await says(page, '.map-state tr', /^! order \d+ ?"charged 2 times"/)
+    await picture(page, 'map-twice.png')
+    await page.click('[data-do=clear]')
+    await page.click('dialog button.danger')
+    await page.waitForSelector('.map-canvas .empty')
+  }
+
+  const activemq = services(page, 'activemq')
+  await activemq.remove('payment')
+  await activemq.put({ name: 'fails', inputs: queue, failureRate: 1, retry: { retries: 0 } })
+  await activemq.put({ name: 'idle', inputs: [{ kind: 'queue', name: 'other' }], handler: 'return' })
+  await says(page, `${card('service:fails')} .dead`, /[1-9]/)
+  await says(page, `${card('service:idle')} [data-side=dead]:not(.dead)`, /dead letters ?0/)
+
+  await services(page).put({ name: 'mine', inputs: topic })
+  await page.click('[data-switch=kafka]')
+  await page.waitForSelector('[data-answer=go]')
+  await picture(page, 'map-switch.png')
+  await page.click('[data-answer=go]')
+  await page.waitForSelector(card('service:mine'))
+  assert.equal((await activemq.list()).length, 3)
+  await page.click('[data-switch=activemq]')
+  await page.click('[data-answer=anyway]')
+  await page.waitForSelector('[data-notes]')
+  await page.click('[data-do=clear]')
+  await page.click('dialog button.danger')
+  await page.waitForSelector('tabmq-runs', { state: 'detached' })
+  await activemq.put({ name: 'source', outputs: queue })
+  await activemq.put({ name: 'broken', inputs: queue, handler: 'if (' })
+  await activemq.allow('broken')
+  await page.click('[data-do=compare]')
+  await says(page, '[data-note=run]', /Correct broken first. Its handler failed/)
+  assert.equal(await page.locator('[data-notes]').count(), 0)
 })

@@ -130,7 +130,7 @@ test(
     await says(
       page,
       '.message-column > :first-child',
-      /^Across services.*payment → payment.completed.*email → email.dlq/,
+      /^Across services.*mine.*payment → payment.completed.*email → email.dlq/,
     )
     await says(page, `${card('service:email')} .map-visits`, /^×3$/)
     await page.waitForSelector('[data-side=dead][data-route]')

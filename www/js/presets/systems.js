@@ -73,6 +73,7 @@ const SYSTEMS = {
       ...handling(
         'const charges = (state[message.id]?.charges ?? 0) + 1',
         'state[message.id] = { order: message.text, charges }',
+        "if (charges > 1) state['! ' + message.text] = `charged ${charges} times`",
       ),
     },
   ],

@@ -91,6 +91,5 @@ export default {
   'map.allow': 'Run this handler',
   'map.clearState': 'Empty the state',
   'map.stateKeys': 'Its state has {count} {count:key|keys}.',
-  'map.stateLatest': 'These {count} have changed last.',
   'map.stateForgotten': 'Forgotten to make room: {count}.',
 }

@@ -91,6 +91,5 @@ export default {
   'map.allow': '이 핸들러 실행',
   'map.clearState': 'state 비우기',
   'map.stateKeys': 'state에 키가 {count}개 있습니다.',
-  'map.stateLatest': '가장 최근에 바뀐 {count}개입니다.',
   'map.stateForgotten': '공간이 부족해 오래된 키 {count}개를 지웠습니다.',
 }

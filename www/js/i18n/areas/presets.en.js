@@ -26,7 +26,7 @@ export default {
   'preset.system.saga':
     'Shipping refuses pianos, so the saga refunds them. Change the handler of shipping to refuse lamps too.',
   'preset.system.twice':
-    'Kill payment and start it again, and it charges an order twice. Then add “Ignore duplicates” to its handler, and try again.',
+    'Kill payment and start it again, and it charges an order twice, as the top of its state shows. Then add “Ignore duplicates” to its handler, and try again.',
   'preset.system.join': 'Stop payment, and click matcher. Orders wait in its state until their payments arrive.',
   'preset.kafka.tasks':
     'Three workers of a share group read one partition. Kill one at work, and see who finishes its photo.',

@@ -25,7 +25,7 @@ export default {
     'mailer는 자주 실패하며 세 번 시도한 뒤 포기합니다. 비교를 눌러 어디서 청구서 순서가 바뀌는지 보세요.',
   'preset.system.saga': 'shipping이 piano를 거절하면 사가가 환불합니다. shipping의 핸들러를 고쳐 lamp도 거절해 보세요.',
   'preset.system.twice':
-    'payment를 강제 종료했다가 다시 시작하면 주문 하나가 두 번 결제됩니다. 핸들러에 “중복 무시”를 추가하고 다시 해 보세요.',
+    'payment를 강제 종료했다가 다시 시작하면 주문 하나가 두 번 결제되고 state 맨 위에 표시됩니다. 핸들러에 “중복 무시”를 추가하고 다시 해 보세요.',
   'preset.system.join': 'payment를 중지하고 matcher를 클릭해 보세요. 결제가 도착할 때까지 주문이 state에서 기다립니다.',
   'preset.kafka.tasks':
     '공유 그룹의 워커 셋이 파티션 하나를 함께 읽습니다. 작업 중인 워커를 강제 종료하고, 누가 그 사진을 끝내는지 보세요.',

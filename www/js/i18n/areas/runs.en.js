@@ -4,6 +4,8 @@ export default {
   'runs.starting': 'Starting the services…',
   'runs.removes': 'This removes your services on that broker: {names}. Topics and queues stay.',
   'runs.uses': 'The new services will write to what you already have there, and consume its messages: {names}.',
+  'runs.empties': 'The preset starts with empty queues, so this deletes the messages in: {names}.',
+  'runs.go': 'Just go to {broker}',
   'runs.anyway': 'Run anyway',
   'runs.count.completed': 'Completed',
   'runs.count.repeated': 'Repeated',
@@ -47,6 +49,7 @@ export default {
   'runs.pace': 'To save time, the services ran at {pace}× their pace.',
   'runs.needsSource': 'Add a service that sends messages first. It makes the 100 messages.',
   'runs.needsConsent': 'Click {name} and read its handler first. It runs only once you agree.',
+  'runs.brokenHandler': 'Correct {name} first. {failure}',
   'runs.noCluster': 'The comparison’s own cluster did not answer. It runs in a frame, which this site must allow.',
   'runs.same': 'The three brokers gave the same counts.',
   'runs.why.unsent': 'On {broker}, the sources had sent only {count} when the comparison ended.',
@@ -73,6 +76,8 @@ export default {
     'On {broker}, {count} {count:message was|messages were} overtaken: the instances of {names} shared the messages regardless of their keys.',
   'runs.why.reordered.both':
     'On {broker}, {count} {count:message was|messages were} overtaken: at {names}, failed attempts waited in a retry queue, and instances shared the messages regardless of their keys.',
+  'runs.why.reordered.partitions':
+    'On {broker}, {count} {count:message was|messages were} overtaken: on their way they were in different partitions, and only each partition keeps its order.',
   'runs.why.reordered.other':
     'On {broker}, {count} {count:message was|messages were} completed after a later one with the same key.',
 }

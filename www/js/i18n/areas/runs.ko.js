@@ -4,6 +4,8 @@ export default {
   'runs.starting': '서비스를 시작하는 중…',
   'runs.removes': '이 브로커에 만들어 둔 다음 서비스를 제거합니다: {names}. 토픽과 큐는 그대로 남습니다.',
   'runs.uses': '새 서비스가 이미 있는 다음 항목에 메시지를 보내고, 그 안의 메시지도 소비합니다: {names}.',
+  'runs.empties': '프리셋은 빈 큐에서 시작하므로 다음 큐의 메시지를 삭제합니다: {names}.',
+  'runs.go': '{broker} 화면으로 이동만 하기',
   'runs.anyway': '그래도 실행',
   'runs.count.completed': '완료',
   'runs.count.repeated': '중복',
@@ -47,6 +49,7 @@ export default {
   'runs.pace': '시간을 줄이려고 서비스를 {pace}배속으로 실행했습니다.',
   'runs.needsSource': '먼저 메시지를 보내는 서비스를 추가하세요. 그 서비스가 메시지 100개를 만듭니다.',
   'runs.needsConsent': '먼저 {name} 카드를 클릭해 핸들러를 읽어 보세요. 동의해야 실행됩니다.',
+  'runs.brokenHandler': '먼저 {name} 서비스를 고치세요. {failure}',
   'runs.noCluster':
     '비교용 클러스터가 응답하지 않았습니다. 이 클러스터는 프레임에서 실행되므로 사이트가 프레임을 허용해야 합니다.',
   'runs.same': '세 브로커의 집계가 같습니다.',
@@ -70,5 +73,7 @@ export default {
     '{broker}에서는 메시지 {count}개의 순서가 바뀌었습니다. {names} 서비스의 인스턴스들이 키와 상관없이 메시지를 나눠 받았습니다.',
   'runs.why.reordered.both':
     '{broker}에서는 메시지 {count}개의 순서가 바뀌었습니다. {names} 서비스에서 실패한 메시지는 재시도 큐에서 기다렸고, 인스턴스들은 키와 상관없이 메시지를 나눠 받았습니다.',
+  'runs.why.reordered.partitions':
+    '{broker}에서는 메시지 {count}개의 순서가 바뀌었습니다. 도중에 서로 다른 파티션을 거쳤는데, 순서는 파티션 안에서만 유지됩니다.',
   'runs.why.reordered.other': '{broker}에서는 메시지 {count}개가 키가 같은 나중 메시지보다 늦게 완료되었습니다.',
 }

@@ -50,6 +50,7 @@ export class Survey {
     this.#addTopics()
     if (scene.queues) this.#addQueues(scene.queues)
     this.#addSkipped()
+    this.#addUnusedDeadLetters()
     for (const part of /** @type {const} */ (['topics', 'publishers']))
       for (const figure of LOST[part]) this.#lose(figure, figureOf(ledger?.[part], figure))
     this.graph.measure(new Rates({ startsAtZero: false }), clock.now)
@@ -156,6 +157,15 @@ export class Survey {
           lag,
           offsets((name) => name === topic),
         ),
+    }
+  }
+
+  /** A setup brings a place for a handler's dead letters, although the Lab runs no handlers. */
+  #addUnusedDeadLetters() {
+    const { graph } = this
+    for (const node of graph.nodes.values()) {
+      const card = node.name.endsWith('.dlq') && graph.nodes.get(`service:${node.name.slice(0, -'.dlq'.length)}`)
+      if (card && node.kind !== 'service' && !node.ins.length && !node.outs.length) graph.edge(card, node).side = 'dead'
     }
   }
 

@@ -203,16 +203,18 @@ const furtherLine = ({ name, label, value, tone, title }) =>
   >`
 
 /** @param {Edge} edge @param {Context} context */
-function side({ to, side, isOnRoute }, { hrefOf }) {
-  const backlog = to.backlog ?? { count: to.stored ?? 0, isPartial: to.stored === undefined }
+function side({ to, side, isOnRoute, ownCount }, { hrefOf }) {
+  const all = to.backlog ?? { count: to.stored ?? 0, isPartial: to.stored === undefined }
+  const backlog = ownCount === undefined ? all : { count: ownCount, isPartial: false }
+  const isShared = to.isShared && ownCount === undefined
   return html`<a
-    class="map-side map-facts ${backlog.count ? side : ''}"
+    class="map-side map-facts ${backlog.count && !isShared ? side : ''}"
     data-side=${side}
     ?data-route=${isOnRoute}
     href=${hrefOf?.(to) ?? nothing}
     title=${to.name}
     draggable="false"
   >
-    <span>${to.isShared ? to.name : t(`map.side.${side}`)}</span><b>${countOf(backlog)}</b>
+    <span>${isShared ? to.name : t(`map.side.${side}`)}</span><b>${countOf(backlog)}</b>
   </a>`
 }

@@ -181,7 +181,12 @@ export class Graph {
       const isSide = kind !== 'exchange' && !folded.length && ins.length > 0 && ins.every(({ side }) => side)
       if (!isSide || !outs.every(({ side, to }) => side || ins.some(({ from }) => from === to))) continue
       node.isShared = ins.length > 1
-      for (const edge of ins) edge.from.folded.push(edge)
+      for (const edge of ins) {
+        edge.from.folded.push(edge)
+        // ActiveMQ's also has the dead letters of services that are gone.
+        const own = edge.from.own && edge.side === 'dead' ? edge.from.status?.counts.deadLettered : undefined
+        if (own !== undefined && node.name === 'ActiveMQ.DLQ') edge.ownCount = Math.min(own, node.backlog?.count ?? 0)
+      }
       this.#absorb(node, ins[0].from)
     }
     for (const queue of this.nodes.values()) {

@@ -4,7 +4,8 @@ import { t } from '../../i18n/index.js'
 import { clipped } from '../../kit/parts.js'
 import { attempt } from '../../kit/toasts.js'
 
-const [ROWS_MAX, CELL_CHARS] = [50, 200]
+const CELL_CHARS = 200
+const { compare } = new Intl.Collator('en', { numeric: true })
 
 /** @param {import('../../services/types.js').Services} services @param {import('./types.js').Node} node */
 export function handlerPanel(services, { name, own, status }) {
@@ -37,10 +38,9 @@ export function handlerPanel(services, { name, own, status }) {
     ${error ? html`<p class="bad" data-error>${failure} <code>${clipped(line ?? '', CELL_CHARS)}</code></p>` : ''}
     <p class="hint">
       ${t('map.stateKeys', { count: rows.length })}
-      ${rows.length > ROWS_MAX ? t('map.stateLatest', { count: ROWS_MAX }) : ''}
       ${forgottenKeys ? t('map.stateForgotten', { count: forgottenKeys }) : ''}
     </p>
-    ${rows.length ? [table(rows.slice(0, ROWS_MAX)), clear] : ''}
+    ${rows.length ? [table(rows.toSorted((a, b) => compare(a.key, b.key))), clear] : ''}
   </section>`
 }
 

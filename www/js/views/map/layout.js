@@ -11,8 +11,8 @@ import { sum } from './graph.js'
 
 /** The range of the font size, in rem. A map that is still too wide scrolls. */
 const [SCALE_MIN, SCALE_MAX] = [0.87, 1.2]
-/** Beside the viewer, the map rather shrinks than turns. */
-const SCALE_BESIDE = 0.7
+/** Beside the viewer, and from this width in rem on, the map rather shrinks than turns. */
+const [SCALE_TIGHT, WIDE] = [0.7, 70]
 /** A higher map, in rem, gets smaller type. */
 const HEIGHT = 24
 const TIP = 0.5
@@ -66,7 +66,7 @@ export class Layouts {
     const shape = JSON.stringify([[...sizes.values()], edges.map(({ id, keys }) => [id, keys])])
     if (shape !== this.#shape) [this.#shape, this.#known] = [shape, [layOut(sizes, edges, false)]]
     let [best] = this.#known
-    if (isBesideViewer && best.width * SCALE_BESIDE <= room && room < best.width * SCALE_MIN)
+    if ((isBesideViewer || room >= WIDE) && best.width * SCALE_TIGHT <= room && room < best.width * SCALE_MIN)
       return { ...best, scale: room / best.width }
     if (best.width * SCALE_MIN > room) {
       const down = (this.#known[1] ??= layOut(sizes, edges, true))

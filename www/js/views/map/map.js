@@ -8,12 +8,14 @@ import { navigate } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { attempt, toast } from '../../kit/toasts.js'
 import { View } from '../../kit/view.js'
+import { GivenUp } from '../../kit/waiting.js'
 import { Rates } from '../../queues/traffic-rates.js'
 import { numbered } from '../../services/model.js'
 import { servicesOf } from '../services/index.js'
 import { pathOf, playAddress } from '../../shell/broker.js'
 import { lastKnown } from '../last-known.js'
 import { route } from '../picture/route.js'
+import { runs } from '../runs/latest.js'
 import '../runs/runs.js'
 import { playBar } from './bar.js'
 import { addService, canConnect, clear, connect, connector, controls } from './build.js'
@@ -98,12 +100,14 @@ class SystemMap extends View {
     const isWatched = () => this.isConnected && location.hash === hash
     this.#isMoving = true
     app.store.pause(false)
-    await attempt(t('runs.starting'), async (signal) =>
-      (await import('../runs/launch.js')).runOn(services, to, signal, isWatched),
-    )
+    try {
+      await (await import('../runs/launch.js')).runOn(services, to, isWatched)
+    } catch (error) {
+      toast(explain(error), error instanceof GivenUp ? '' : 'bad')
+      // The system has stayed, but the switch still leads to the other broker.
+      if (isWatched()) navigate(`#/${pathOf('map', to)}`)
+    }
     this.#isMoving = false
-    // If the system has stayed, the switch still leads to the other broker.
-    if (isWatched()) navigate(`#/${pathOf('map', to)}`)
   }
 
   connectedCallback() {
@@ -156,7 +160,11 @@ class SystemMap extends View {
     if (this.#followed !== vhost) return
     this.#endFollowing()
     // Many instances may change at once, and the store draws once in a frame.
-    this.#endFollowing = services.onChange(() => app.store.changed())
+    this.#endFollowing = services.onChange(() => {
+      // A translation's notes end with its last service.
+      if (!services.list().length && runs.get(this.broker)?.services === services) runs.delete(this.broker)
+      app.store.changed()
+    })
     this.#services = services
     this.requestUpdate()
   }

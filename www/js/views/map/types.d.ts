@@ -75,6 +75,8 @@ export interface Edge {
   /** Binding keys or selectors. */
   keys: string[]
   side?: Side | undefined
+  /** The service's own dead letters, in a queue that all services share. */
+  ownCount?: number
   /** The followed message has passed it. */
   isOnRoute?: boolean
   /** The subscriber's own queue through which it leads. */

@@ -10,7 +10,7 @@ const HOPS_MAX = 50
 /**
  * @typedef {Pick<import('./filter.js').Row, 'headers' | 'properties'>} Carrier
  * @typedef {{ trace?: string, correlation?: string }} Ids
- * @typedef {{ at: number, from: string | null, to: string, outcome?: string, ref: object | null }} Hop one message of a
+ * @typedef {{ at: number, from: string | null, to: string, outcome?: string, text: string, ref: object | null }} Hop one message of a
  *   trace. `ref` opens it, and is null for the one that is open
  */
 

@@ -281,11 +281,11 @@ function stepList(label, steps) {
 
 /** @param {NonNullable<Message['trace']>} trace */
 function traceSection({ id, isFull, hops }) {
-  const step = (/** @type {import('./trace.js').Hop} */ { at, from, to, outcome, ref }) => ({
+  const step = (/** @type {import('./trace.js').Hop} */ { at, from, to, outcome, text, ref }) => ({
     at: isDate(at) ? at : undefined,
     text: html`<bdi>${from || t('messages.aClient')}</bdi> →
       ${ref ? html`<button type="button" class="quiet" @click=${opens(ref)}>${to}</button>` : html`<b aria-current="true">${to}</b>`}
-      <span class="message-type">${outcome}</span>`,
+      <span class="message-type">${outcome}</span> <code class="message-start">${text}</code>`,
   })
   return html`<section class="record-part" data-trace>
     ${stepList(t('messages.trace'), hops.toSorted((a, b) => a.at - b.at).map(step))}

@@ -4,7 +4,7 @@ import { View } from '../../kit/view.js'
 import { bytes, dateTime, explain, number, t } from '../../i18n/index.js'
 import { inspectBatch } from '../../../sdk/index.js'
 import { isInternalTopic } from '../../state/internal-topics.js'
-import { asInteger, asText, forms, headersOf, isDate, shown } from '../messages/bytes.js'
+import { asInteger, asText, forms, headersOf, isDate, keyPreview, preview, shown } from '../messages/bytes.js'
 import { Trace } from '../messages/trace.js'
 import { factList } from '../messages/viewer.js'
 import { senderOf } from '../traffic/producers.js'
@@ -106,8 +106,9 @@ class RecordView extends View {
     for (const one of [own, ...recentRecords()]) trace.offer(keyOf(one), one, () => one)
     for (const [key, one] of trace.found)
       if (!this.#histories.has(key)) this.#histories.set(key, new RecordHistory(one.topic, one))
-    const hops = [...trace.found].map(([key, { topic, partition, offset, timestamp }]) => ({
+    const hops = [...trace.found].map(([key, { topic, partition, offset, timestamp, ...record }]) => ({
       ...{ at: timestamp, from: senderOf(topic, partition, offset), to: topic },
+      text: [record.key && keyPreview(record.key), preview(record.value)].filter(Boolean).join(' · '),
       outcome: this.#histories.get(key)?.readers,
       ref: key === keyOf(own) ? null : { topic, partition, offset },
     }))

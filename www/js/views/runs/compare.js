@@ -33,6 +33,12 @@ async function mapIn(frame, signal) {
   throw new Error(t('runs.noCluster'))
 }
 
+/** Its messages would only wait. @param {string} name @param {import('../../services/types.js').Status} [status] */
+function refuseSyntaxError(name, status) {
+  if (status?.handlerError?.kind === 'syntax')
+    throw new Error(t('runs.brokenHandler', { name, failure: status.failure }))
+}
+
 /**
  * @param {import('../../services/types.js').Services} services @param {string} killed
  * @param {{ signal: AbortSignal, progress: (done: number, of: number) => void }} tools @returns {Promise<Comparison>}
@@ -46,6 +52,7 @@ export async function compare(services, killed, { signal, progress }) {
   // The frame runs every handler that it is given, so this checks the very texts that go there.
   const unseen = system.find(({ handler }) => needsConsent(handler))
   if (unseen) throw new Error(t('runs.needsConsent', { name: unseen.name }))
+  for (const { name } of system) refuseSyntaxError(name, services.status(name))
   if (!system.some(isSource)) throw new Error(t('runs.needsSource'))
   const { pace, parts } = planOf(all, [...BROKERS])
   const victim = system.findIndex(({ name }) => name === killed)
@@ -66,6 +73,7 @@ export async function compare(services, killed, { signal, progress }) {
         finished[at] = count
         progress(Math.min(...finished), MESSAGES)
       })
+      for (const { name, status } of outcome.services) refuseSyntaxError(name, status)
       // The frame's own objects would keep it in memory.
       return { ...structuredClone(outcome), notes }
     })

@@ -42,7 +42,8 @@ const REASONS = {
           ? inputs.some(({ kind }) => kind === 'queue')
           : 'kind' in options && options.kind === 'share'),
     )
-    const cause = retried.length ? (shared.length ? 'both' : 'retry') : shared.length ? 'instances' : 'other'
+    const usual = row.broker === 'kafka' ? 'partitions' : 'other'
+    const cause = retried.length ? (shared.length ? 'both' : 'retry') : shared.length ? 'instances' : usual
     return { cause, names: [...new Set([...retried, ...shared])] }
   },
 }

@@ -1,10 +1,12 @@
-// Starts a system on a broker, in place of the services there. It deletes no topic, queue or message.
+// Starts a system on a broker, in place of the services there. It deletes no topic or queue.
+import { html } from 'lit'
 import { app } from '../../app.js'
 import { SERVICES } from '../../demo.js'
 import { addTexts, t } from '../../i18n/index.js'
-import { confirm } from '../../kit/dialog.js'
+import { openDialog } from '../../kit/dialog.js'
 import { clipped } from '../../kit/parts.js'
 import { navigate } from '../../kit/router.js'
+import { during } from '../../kit/toasts.js'
 import { systemsOf } from '../../presets/systems.js'
 import { checkService } from '../../services/check.js'
 import { servicesOf } from '../services/index.js'
@@ -14,6 +16,7 @@ import { translate } from '../../setups/translate.js'
 import { BROKER_NAMES } from '../../shell/broker.js'
 import { read } from '../../setups/scenario.js'
 import { present, putOn } from '../share/stage.js'
+import { dropBacklog, queuesOf } from './backlog.js'
 import { runs } from './latest.js'
 
 await addTexts('runs')
@@ -31,12 +34,33 @@ const made = { kafka: [], rabbitmq: [], activemq: [] }
 /** @param {Service[]} services @param {Partial<Service>} [ignored] */
 const printOf = (services, ignored) => JSON.stringify(services.map((one) => ({ ...one, running: true, ...ignored })))
 
+/** @param {Scenario} scenario */
+const servicesAt = (scenario) => servicesOf(scenario.broker, scenario.rabbitmq[0]?.vhost)
+
+/** @param {{ name: string }[]} all */
+const namesOf = (all) => clipped(all.map(({ name }) => name).join(', '), NAMES_CHARS)
+
 /**
- * Runs a system on another broker, and stops it where it was.
- * @param {import('../../services/types.js').Services} here @param {Broker} to @param {AbortSignal} signal
+ * Runs a system on another broker, and stops it where it was. The user may choose to go there without it.
+ * @param {import('../../services/types.js').Services} here @param {Broker} to
  * @param {() => boolean} isWatched false once the user has left the map
  */
-export async function runOn(here, to, signal, isWatched) {
+export async function runOn(here, to, isWatched) {
+  const starting = t('runs.starting')
+  const { scenario, notes, original, warnings } = await during(starting, (signal) => moveOf(here, to, signal))
+  const answer = await ask(to, warnings, ['go', 'anyway'])
+  if (!answer) return
+  if (answer === 'go') return show(await servicesAt(scenario))
+  const services = await during(starting, (signal) => (original ? restart(original) : replace(scenario, signal)))
+  if (runs.get(here.broker)?.services !== here) runs.clear()
+  runs.set(here.broker, { notes: [], ...runs.get(here.broker), services: here })
+  await during(starting, () => stopAllBut(services))
+  runs.set(to, { services, notes, hint: null })
+  if (isWatched()) show(services)
+}
+
+/** What a move would do. @param {import('../../services/types.js').Services} here @param {Broker} to @param {AbortSignal} signal */
+async function moveOf(here, to, signal) {
   const all = await present(here.broker, signal)
   // A setup also has services for the durable subscriptions of other clients.
   for (const setup of all.activemq) {
@@ -48,22 +72,19 @@ export async function runOn(here, to, signal, isWatched) {
   // A translation back would lose what only the first broker can express, so the original runs again.
   const candidates = to === 'rabbitmq' ? all.rabbitmq.map((one) => ({ ...all, rabbitmq: [one] })) : [all]
   const original = candidates.map((one) => ({ ...one, broker: to })).find((one) => isOrigin(one, source))
-  const services = await (original ? restart(original) : replace(scenario, signal))
-  if (!services) return
-  if (runs.get(here.broker)?.services !== here) runs.clear()
-  runs.set(here.broker, { notes: [], ...runs.get(here.broker), services: here })
-  await stopAllBut(services)
   // The notes on places would name those of the translation.
   const differs = original && printOf(systemOf(original)) !== printOf(systemOf(scenario))
   const kept = differs ? notes.filter(({ kind }) => /Key$|^retry|^lost/.test(kind)) : notes
-  runs.set(to, { services, notes: kept, hint: null })
-  if (isWatched()) show(services)
+  return { scenario, notes: kept, original, warnings: original ? [] : await warningsOf(scenario) }
 }
 
 /** False if the user declines. @param {Scenario} scenario @param {() => string} hint @param {AbortSignal} signal */
 export async function runPreset(scenario, hint, signal) {
-  const services = await replace(scenario, signal)
-  if (!services) return false
+  const warnings = await warningsOf(scenario)
+  const filled = (await queuesOf(await servicesAt(scenario), systemOf(scenario))).filter(({ messages }) => messages)
+  if (filled.length) warnings.push(t('runs.empties', { names: namesOf(filled) }))
+  if (!(await ask(scenario.broker, warnings, ['anyway']))) return false
+  const services = await replace(scenario, signal, { isClean: true })
   await stopAllBut(services)
   runs.clear()
   runs.set(services.broker, { services, notes: [], hint })
@@ -102,18 +123,16 @@ function started(scenario) {
 
 /** @param {Scenario} scenario */
 async function restart(scenario) {
-  const services = await servicesOf(scenario.broker, scenario.rabbitmq[0]?.vhost)
+  const services = await servicesAt(scenario)
   services.resetCounts()
   await services.putAll(started(scenario))
   return services
 }
 
-/** Null if the user declines. @param {Scenario} scenario @param {AbortSignal} signal */
-async function replace(scenario, signal) {
+/** @param {Scenario} scenario @param {AbortSignal} signal */
+async function replace(scenario, signal, { isClean = false } = {}) {
   const { broker } = scenario
-  await app.demo.begun
-  const services = await servicesOf(broker, scenario.rabbitmq[0]?.vhost)
-  if (!(await mayReplace(services, systemOf(scenario)))) return null
+  const services = await servicesAt(scenario)
   // The places come first, so that a refusal leaves the old services.
   const [rabbitmq, activemq] = [scenario.rabbitmq, scenario.activemq].map((all) =>
     all.map((one) => ({ ...one, services: [] })),
@@ -122,17 +141,17 @@ async function replace(scenario, signal) {
   made[broker].push(...systemOf(scenario))
   signal.throwIfAborted()
   await Promise.all(services.list().map(({ name }) => services.remove(name)))
+  if (isClean) await dropBacklog(services, systemOf(scenario), signal)
   if (scenario.shown) app.store.selectedTopic = scenario.shown
   return restart(scenario)
 }
 
-/**
- * Asks before it removes a service of the user's, or uses one of the user's places.
- * @param {Awaited<ReturnType<typeof servicesOf>>} system @param {Service[]} wanted
- */
-async function mayReplace(system, wanted) {
+/** Says which of the user's services it would remove, and which of the user's places it would use. @param {Scenario} scenario */
+async function warningsOf(scenario) {
+  await app.demo.begun
+  const [system, wanted] = [await servicesAt(scenario), systemOf(scenario)]
   const { broker, vhost, registry } = system
-  if (broker === 'activemq' && (await (await import('../../queues/first-visit.js')).isOnlyFirstSetup())) return true
+  if (broker === 'activemq' && (await (await import('../../queues/first-visit.js')).isOnlyFirstSetup())) return []
   const demo = broker === 'kafka' ? SERVICES.map((one) => checkService(broker, one)) : []
   // An earlier translation may be the last copy of the user's system, unless this is its next version.
   const earlier = made[broker].filter(({ name }) => wanted.some((one) => one.name === name))
@@ -145,12 +164,36 @@ async function mayReplace(system, wanted) {
   const taken = (await registry.places(vhost)).filter(
     (place) => needed.some((one) => isSamePlace(one, place)) && !known.some((one) => isSamePlace(one, place)),
   )
-  if (!own.length && !taken.length) return true
-  const names = (/** @type {{ name: string }[]} */ all) => clipped(all.map(({ name }) => name).join(', '), NAMES_CHARS)
-  const texts = [
-    own.length && t('runs.removes', { names: names(own) }),
-    taken.length && t('runs.uses', { names: names(taken) }),
-  ]
-  const title = t('runs.on', { broker: BROKER_NAMES[broker] })
-  return confirm({ title, text: texts.filter(Boolean).join(' '), action: t('runs.anyway'), danger: true })
+  return [
+    own.length ? t('runs.removes', { names: namesOf(own) }) : '',
+    taken.length ? t('runs.uses', { names: namesOf(taken) }) : '',
+  ].filter(Boolean)
+}
+
+/**
+ * Asks only if there is a warning. Resolves with nothing if the user cancels.
+ * @param {Broker} to @param {string[]} warnings @param {('go' | 'anyway')[]} answers @returns {Promise<'go' | 'anyway' | undefined>}
+ */
+async function ask(to, warnings, answers) {
+  if (!warnings.length) return 'anyway'
+  const broker = BROKER_NAMES[to]
+  return openDialog({
+    title: () => t('runs.on', { broker }),
+    body: ({ close }) =>
+      html`<p>${warnings.join(' ')}</p>
+        <div class="row end">
+          <button type="button" data-answer="cancel" @click=${() => close()}>${t('dialog.cancel')}</button>
+          ${answers.map(
+            (answer) =>
+              html`<button
+                type="button"
+                class=${answer === 'go' ? 'primary' : 'danger'}
+                data-answer=${answer}
+                @click=${() => close(answer)}
+              >
+                ${answer === 'go' ? t('runs.go', { broker }) : t('runs.anyway')}
+              </button>`,
+          )}
+        </div>`,
+  }).closed
 }

@@ -77,6 +77,7 @@ export async function trial(file, victim, progress) {
   let recoveredAt = began
   for (; ; await pause()) {
     const outcome = outcomeOf(system)
+    if (outcome.services.some(({ status }) => status.handlerError?.kind === 'syntax')) return outcome
     const [{ sent, waiting }, now] = [outcome.counts, performance.now()]
     const figures = outcome.services.map(({ status }) => status.counts)
     if (toKill && figures.reduce((sum, one) => sum + one.sent, 0) >= MESSAGES / 2) {
