@@ -124,6 +124,7 @@ test('saved programs do what their setups say', { timeout: 240_000 }, async (t) 
       const places = (...names) => names.map((name) => ({ name: `handled-${name}` }))
       const handler = [
         'state.calls = (state.calls ?? 0) + 1',
+        'message.routingKey.trim()',
         "if (state.calls === 1) throw new Error('not yet')",
         "if (input === 'handled-new') send('handled-ask', { step: 1 }, { key: 'mine' })",
         "else if (message.json.step < 3) send('handled-ask', { step: message.json.step + 1 })",

@@ -9,7 +9,7 @@ import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
 import { services } from '../services.mjs'
-import { fill, submit } from './queue-tools.mjs'
+import { api, fill, submit } from './queue-tools.mjs'
 
 await setLanguage('en')
 
@@ -81,6 +81,68 @@ test('a handler keeps its state, and its errors have their lines', { timeout: 12
   await submit(page, { handler })
   await system.put({ name: 'shop', outputs: orders, text: '{"amount":{5|500|7}}', count: 3, rate: 100 })
   await becomes(async () => (await system.status('router')).outputs.map(({ total }) => total), [1, 2])
+})
+
+test('what a handler gets wrong fails its attempt', { timeout: 120_000 }, async (t) => {
+  const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
+  const system = services(page)
+  const [inputs, outputs] = [[{ name: 'in' }], [{ name: 'out' }, { name: 'tiny' }]]
+  const topics = [{ topic: 'tiny', numPartitions: 1, configEntries: [{ name: 'max.message.bytes', value: '1000' }] }]
+  await page.evaluate((topics) => globalThis.tabmq.admin.createTopics({ topics }), topics)
+  /** @type {[string, RegExp][]} */
+  const cases = [
+    ["Promise.resolve().then(() => send('out'))", /can’t wait/],
+    ["setTimeout(() => send('out'))", /can’t wait/],
+    ["void (async () => { await 0; throw new Error('late') })()", /late/],
+    ['void (async () => { for (;;) await 0 })()', /did not return/],
+    ["send('out', 'small'); send('out', 'x'.repeat(3e6))", /at most 1,000,000 bytes/],
+    ["send('tiny', 'x'.repeat(2000))", /max.message.bytes is 1000/],
+    ['throw Object.create(null)', /^{}$/],
+    ["throw { fault: 'x' }", /^{"fault":"x"}$/],
+    ['state.seen = { all: new Set() }', /type Set/],
+    ["send('out', 'x', 'key')", /third argument/],
+    ["send('out', 'x', { key: { a: 1 } })", /third argument/],
+  ]
+  for (const [at, [handler, expected]] of cases.entries()) {
+    await system.put({ name: 'odd', inputs, outputs, handler, retry: { retries: 0 } })
+    await system.allow('odd')
+    await system.put({ name: 'source', outputs: inputs, count: 1 })
+    await becomes(async () => (await system.status('odd')).counts.deadLettered, at + 1)
+    assert.match((await system.status('odd')).handlerError.message, expected)
+  }
+  assert.equal((await system.status('odd')).outputs[0].total, 0)
+
+  await t.test('the form finds an exchange by its name, and a retry keeps the routing key', async () => {
+    const rabbit = services(page, 'rabbitmq')
+    const logs = { kind: 'exchange', name: 'logs', routingKey: 'kern.info' }
+    await rabbit.put({ name: 'source', outputs: [logs], count: 1, running: false })
+    await page.setViewportSize({ width: 1280, height: 900 })
+    await edit(page, 'rabbitmq', {})
+    await fill(page, 'dialog', { name: 'reader', input: 'logs', handler: 'function handle(message) {}' })
+    await page.click('dialog .row.end > :last-child')
+    await says(page, 'dialog', /Nothing calls this function/)
+    await page.evaluate(() => document.querySelector('dialog').scrollTo(0, 0))
+    assert.ok((await page.locator('dialog .row.end > :last-child').boundingBox()).y < 860)
+    await submit(page, { handler: 'state[message.routingKey] = (state[message.routingKey] ?? 0) + 1\nthrow 1' })
+    const reader = await rabbit.get('reader')
+    assert.deepEqual(reader.inputs, [{ ...logs, routingKey: '#' }])
+    await rabbit.put({ ...reader, inputs: [{ kind: 'queue', name: 'all' }], retry: { retries: 2, delayMs: 10 } })
+    await api(page, 'POST', 'bindings/play/e/logs/q/all', { routing_key: '#' })
+    await rabbit.start('source')
+    await becomes(() => stateOf(rabbit, 'reader'), { 'kern.info': 3 })
+  })
+
+  await t.test('messages from before a reload enter the balance', async () => {
+    await system.put({ name: 'later', inputs: [{ name: 'kept' }], running: false })
+    await system.put({ name: 'early', outputs: [{ name: 'kept' }], count: 4, rate: 500 })
+    await becomes(async () => (await system.status('early')).isFinished, true)
+    await system.remove('odd')
+    await page.reload()
+    await ready(page)
+    await system.start('later')
+    await becomes(async () => (await system.counts()).completed, 4)
+    assert.equal((await system.counts()).sent, 4)
+  })
 })
 
 test('the handlers of a link run only after a click', { timeout: 180_000 }, async (t) => {

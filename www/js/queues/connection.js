@@ -130,7 +130,9 @@ function receivedOf(channel, store, source, message) {
     reply: replyTo ? reply : null,
     copyTo(queue, retry) {
       const kept = Object.entries(headers ?? {}).filter(([name]) => !NOT_COPIED.includes(name))
-      const added = retry ? { tabmq_attempt: String(retry.attempt) } : { 'x-death': deathsIn(message, source) }
+      const added = retry
+        ? { tabmq_attempt: String(retry.attempt), tabmq_routing_key: headers?.tabmq_routing_key ?? message.routingKey }
+        : { 'x-death': deathsIn(message, source) }
       return store(queue, /** @type {Uint8Array | null} */ (message.body), {
         ...message.properties,
         userId: undefined,

@@ -223,6 +223,8 @@ export class QueueInstance extends Sender {
         input,
         value: body,
         key: group ?? headers.tabmq_key?.toString() ?? null,
+        // The way back from a retry queue replaces it.
+        routingKey: broker === 'rabbitmq' ? String(headers.tabmq_routing_key ?? message.routingKey) : '',
         headers: stampOf(headers),
         correlationId,
       },

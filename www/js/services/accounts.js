@@ -20,17 +20,21 @@ export class Accounts {
   #marks = 0
   #isDue = false
   /** That of the last look, unless the system has been idle since. @type {Topology | null} */ #topology = null
+  /** The sources' ids whose messages it has seen being sent. @type {Set<string>} */ #series = new Set()
+  #adopts
   ledger = new Ledger()
   isEnded = false
 
-  /** @param {() => Promise<Topology | null>} describe */
-  constructor(describe) {
+  /** @param {() => Promise<Topology | null>} describe @param {{ adopts?: boolean }} [options] adopts: what was sent before it began counts, too */
+  constructor(describe, { adopts = false } = {}) {
+    this.#adopts = adopts
     this.#describe = describe
   }
 
   /** @param {Told} told */
   add(told) {
     const { report } = told
+    if (report.type === 'sent' && report.ids.length) this.#series.add(report.ids[0].split('.')[0])
     this.#marks += 'marks' in report ? report.marks.length : 'copies' in report ? report.copies.length : 0
     if (this.#marks <= MARKS_MAX) this.#told.push(told)
     else if (report.type === 'sent') this.ledger.sentUnchecked(report.count)
@@ -77,6 +81,8 @@ export class Accounts {
       const { type, count, input, marks } = report
       const subscription = subscriptions[input] ?? ''
       if (type === 'interrupted') return marks.forEach((mark) => ledger.interrupted(mark, subscription))
+      for (const { id } of this.#adopts ? marks : [])
+        if (id.includes('.') && !this.#series.has(id.split('.')[0])) ledger.sent(id)
       const isKept = type === 'dropped' && topologies.some((one) => one.keepsRejected(subscription))
       const fate = isKept ? 'deadLettered' : type === 'dropped' || type === 'runaway' ? 'lost' : type
       if (fate === 'lost') ledger.lose({ service: service.name, cause: type === 'runaway' ? type : 'discarded' }, count)

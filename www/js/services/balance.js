@@ -8,11 +8,12 @@ import { isFromOutside, remember } from './messages.js'
  * @typedef {import('./types.js').Loss} Loss
  * @typedef {import('./types.js').Place} Place
  * @typedef {'completed' | 'deadLettered' | 'lost' | 'waiting' | 'unchecked'} Fate
- * @typedef {{ parent: Part | null, index: number, times: number }} Origin one send of the parent, which a repeat makes again
+ * @typedef {{ parent: Part | null, key: string, index: number, times: number }} Origin one send of the parent, which a repeat
+ *   makes again. `key` is the parent's
  * @typedef {{ route: string, subscription: string, origins: Origin[], completed: number, deadLettered: number, lost: number,
  *   vanished: { fate: 'completed' | 'deadLettered' | 'lost', loss: Loss | null } | null, since: number,
- *   isInterrupted: boolean }} Part
- * @typedef {{ id: string, parts: Part[], isSent: boolean, isUnchecked: boolean, isReordered: boolean,
+ *   isInterrupted: boolean, ofRoute: Origin[] }} Part `ofRoute`: all sends on its route, for a reader that came after them
+ * @typedef {{ id: string, parts: Part[], sends: Map<string, Origin[]>, isSent: boolean, isUnchecked: boolean, isReordered: boolean,
  *   counted: (keyof import('./types.js').Balance)[] }} Message
  */
 
@@ -30,6 +31,8 @@ export class Ledger {
   /** @type {Map<string, number>} */ #highestOfKey = new Map()
   /** @type {Map<string, Loss>} */ #losses = new Map()
   /** How many messages each subscription lacked at the last look. @type {Map<string, number>} */ #missing = new Map()
+  /** The first completions since the last look, in their order. @type {{ message: Message, part: Part, key: string }[]} */
+  #completions = []
   #looks = 0
   /** @type {import('./types.js').Balance} */
   balance = { sent: 0, completed: 0, deadLettered: 0, lost: 0, waiting: 0, unchecked: 0, repeated: 0, reordered: 0 }
@@ -61,11 +64,11 @@ export class Ledger {
     const message = this.#message(id)
     message.isUnchecked ||= subscriptions === null
     const parent = before && from !== undefined ? this.#part(message, before.route, from) : null
-    for (const subscription of subscriptions ?? []) {
-      const { origins } = this.#part(message, route, subscription)
+    const parts = (subscriptions ?? []).map((subscription) => this.#part(message, route, subscription))
+    for (const origins of [sendsOn(message, route), ...parts.map((part) => part.origins)]) {
       const origin = origins.find((one) => one.parent === parent && one.index === index)
       if (origin) origin.times++
-      else origins.push({ parent, index, times: 1 })
+      else origins.push({ parent, key: before?.key ?? '', index, times: 1 })
     }
   }
 
@@ -82,12 +85,7 @@ export class Ledger {
     part[fate]++
     if (fate !== 'completed') return false
     if (part.completed > 1) return part.completed > copiesOf(part)
-    const [, source, n] = /^(.{1,64})\.(\d{1,15})$/.exec(id) ?? []
-    if (!key || !source) return false
-    const stream = `${source} ${route} ${subscription} ${key}`
-    const highest = this.#highestOfKey.get(stream) ?? 0
-    message.isReordered ||= Number(n) < highest
-    remember(this.#highestOfKey, stream, Math.max(highest, Number(n)), KEYS_MAX)
+    if (key) this.#completions.push({ message, part, key })
     return false
   }
 
@@ -117,6 +115,7 @@ export class Ledger {
    */
   look(topology) {
     this.#looks++
+    for (const { message, part, key } of this.#completions.splice(0)) this.#checkOrder(message, part, key)
     if (topology) this.#findVanished(topology)
     for (const message of this.#changed) this.#count(message)
     this.#changed.clear()
@@ -124,6 +123,17 @@ export class Ledger {
       if (this.#waiting.size <= REMEMBERED.waiting) break
       this.#count(Object.assign(message, { isUnchecked: true }))
     }
+  }
+
+  /** @param {Message} message @param {Part} part @param {string} key */
+  #checkOrder(message, part, key) {
+    const [, source, n] = /^(.{1,64})\.(\d{1,15})$/.exec(message.id) ?? []
+    const earlier = earlierKeys(part)
+    if (!source || earlier === null) return
+    const stream = `${source} ${part.route} ${part.subscription} ${earlier} ${key}`
+    const highest = this.#highestOfKey.get(stream) ?? 0
+    message.isReordered ||= Number(n) < highest
+    remember(this.#highestOfKey, stream, Math.max(highest, Number(n)), KEYS_MAX)
   }
 
   /** @param {import('./types.js').Topology} topology */
@@ -175,7 +185,7 @@ export class Ledger {
   #message(id) {
     let message = this.#waiting.get(id) ?? this.#finished.get(id)
     if (!message) {
-      message = { id, parts: [], isSent: false, isUnchecked: false, isReordered: false, counted: [] }
+      message = { id, parts: [], sends: new Map(), isSent: false, isUnchecked: false, isReordered: false, counted: [] }
       this.#waiting.set(id, message)
     }
     this.#changed.add(message)
@@ -183,7 +193,8 @@ export class Ledger {
   }
 
   /** A subscription that ends with a space stands for the first that begins with it. @param {Message} message @param {string} route @param {string} subscription */
-  #part({ parts }, route, subscription) {
+  #part(message, route, subscription) {
+    const { parts } = message
     const isIt = (/** @type {string} */ other) =>
       other === subscription || (other.endsWith(' ') && subscription.startsWith(other))
     const known = parts.find((one) => one.route === route && isIt(one.subscription))
@@ -193,6 +204,7 @@ export class Ledger {
       route,
       subscription,
       origins: [],
+      ofRoute: sendsOn(message, route),
       completed: 0,
       deadLettered: 0,
       lost: 0,
@@ -205,6 +217,30 @@ export class Ledger {
   }
 }
 
+/** @param {Message} message @param {string} route */
+function sendsOn({ sends }, route) {
+  const origins = sends.get(route) ?? []
+  sends.set(route, origins)
+  return origins
+}
+
+/**
+ * The keys that it had on its way. Only messages that shared each of them were promised an order. Null if it lacked one.
+ * @param {Part} part @param {Map<Part, string | null>} known @returns {string | null}
+ */
+function earlierKeys(part, known = new Map()) {
+  if (!part.route.includes('/')) return ''
+  if (!known.has(part)) {
+    known.set(part, null)
+    const ways = (part.origins.length ? part.origins : part.ofRoute).map(({ parent, key }) => {
+      const before = parent && key ? earlierKeys(parent, known) : null
+      return before === null ? null : `${before} ${key}`
+    })
+    if (new Set(ways).size === 1) known.set(part, ways[0])
+  }
+  return known.get(part) ?? null
+}
+
 /**
  * How often its subscription gets it if nothing is repeated. That is more than once where two branches have met.
  * @param {Part} part @param {Map<Part, number>} known @returns {number}
@@ -213,11 +249,11 @@ function copiesOf(part, known = new Map()) {
   if (!known.has(part)) {
     // An app that passes headers on can make a part its own ancestor.
     known.set(part, 1)
-    const sum = part.origins.reduce(
-      (sum, { parent, times }) => sum + Math.min(times, parent ? copiesOf(parent, known) : 1),
-      0,
-    )
-    known.set(part, sum || 1)
+    const sumOf = (/** @type {Origin[]} */ origins) =>
+      origins.reduce((sum, { parent, times }) => sum + Math.min(times, parent ? copiesOf(parent, known) : 1), 0)
+    // A reader that came later may get any of the route's copies, and need not get all.
+    const settled = part.completed + part.deadLettered + part.lost
+    known.set(part, sumOf(part.origins) || Math.min(settled, sumOf(part.ofRoute)) || 1)
   }
   return known.get(part) ?? 1
 }

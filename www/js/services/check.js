@@ -68,10 +68,32 @@ const withAlias = (check) => (given, place) => {
 }
 
 /** The reader must see what would run. U+2028, for example, ends a comment in the middle of a line. */
-const handler = where(
+const visibleCode = where(
   text(LIMITS.handlerBytes),
   (one) => !/[^\P{Cc}\n\t]|[\u2028-\u202e\u2066-\u2069\ufeff]/u.test(one),
   () => t('setup.hidden'),
+)
+
+/** `handle` anywhere, or any function at the start. The group that matches has its name. */
+const WRAPPERS = [
+  /\bfunction\s+(handle)\b/,
+  /^(?:async\s+)?function\s+(\w+)/,
+  /^(?:(?:const|let|var)\s+(\w+)\s*=\s*)?(?:async\s+)?(?:function\s*\(|(?:\([^()]*\)|\w+)\s*=>)/,
+]
+
+/** True if its lines are inside a function that nothing calls. @param {string} text */
+function isWrapped(text) {
+  const code = text.replace(/^[ \t]*\/\/.*|^[ \t]*\/\*[^]*?\*\//gm, '').trim()
+  return WRAPPERS.some((wrapper) => {
+    const [head, name] = wrapper.exec(code) ?? []
+    return head && code.split(/\W+/).filter((word) => word === name).length <= 1
+  })
+}
+
+const handler = where(
+  visibleCode,
+  (one) => !isWrapped(one),
+  () => t('setup.wrapped'),
 )
 
 /** @param {Check<Place>} place @param {Record<string, Check<unknown>>} options @param {{ nameBytes: number, rate: number }} max */

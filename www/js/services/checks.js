@@ -15,6 +15,7 @@ export const LIMITS = {
   bindings: 5000,
   /** Of a service's text and key. */ templateBytes: 30_000,
   handlerBytes: 10_000,
+  /** Of a message that a handler makes. Kafka takes little more by default. */ bodyBytes: 1_000_000,
   /** Of a handler's state. */ stateKeys: 1000,
   stateChars: 100_000,
   inputs: 100,

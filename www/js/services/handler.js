@@ -64,6 +64,12 @@ export class Handler {
     this.#restart()
   }
 
+  /** Shows an error. @param {HandlerError} error */
+  fail(error) {
+    this.#failed = { error, until: Date.now() + SHOWN_MS }
+    this.#hasSucceeded = false
+  }
+
   /** @param {[string, string][]} [entries] */
   reset(entries = []) {
     this.#restart()
@@ -84,15 +90,15 @@ export class Handler {
   async #run(call) {
     const { Sandbox } = await import('./sandbox.js')
     if (!this.#text || this.needsConsent || this.#failed?.error.kind === 'syntax') return 'held'
-    const sandbox = (this.#sandbox ??= new Sandbox(this.#text, [...this.state]))
+    const sandbox = (this.#sandbox ??= new Sandbox(this.#text, [...this.state], (error) => this.fail(error)))
     const answer = await sandbox.ask(call, this.#forgotten.splice(0))
     if (!answer || sandbox !== this.#sandbox) return 'held'
     const { sends, changes, error } = answer
     for (const [key, json] of changes) this.#put(key, json)
     if (changes.length) this.#changed()
-    this.#hasSucceeded = !error
+    this.#hasSucceeded = true
     if (!error) return sends
-    this.#failed = { error, until: Date.now() + SHOWN_MS }
+    this.fail(error)
     if (sandbox.isEnded) this.#restart()
     return error.kind === 'syntax' ? 'held' : 'failed'
   }

@@ -131,7 +131,7 @@ export class Registry extends Notifier {
     for (const system of this.#systems.values()) {
       for (const { handler } of system.entries.values()) handler.use()
       system.entries.clear()
-      system.resetCounts()
+      system.resetCounts(null, { adopts: true })
     }
     for (const instance of all) Object.assign(instance, { isWanted: false }).end('stopped')
   }

@@ -27,6 +27,8 @@ const BATCH_MAX = 500
 /** A handler's messages take a round trip each. */
 const HANDLED_MAX = 20
 const RESEND_MS = 1000
+/** Kafka's answers to a message that it will never take. */
+const REFUSALS = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD']
 const TICK_MS = 20
 /** A source waits when the messages of so many seconds, or so many bytes, are not confirmed. */
 const IN_FLIGHT = { seconds: 2, bytes: 24 << 20, ofGeneratorMin: 1000 }
@@ -197,9 +199,11 @@ export class Runner {
     if (sends === 'held') return this.complete([message]).then(() => true)
     this.#begun.add(message)
     const isRunaway = sends !== 'failed' && sends.length > 0 && this.#isRunaway(message, sends.length)
-    if (sends !== 'failed' && !isRunaway && !(await this.#forward(this.#chosen(message, sends)))) return true
+    /** @type {string[]} */ const refusals = []
+    if (sends !== 'failed' && !isRunaway && !(await this.#forward(this.#chosen(message, sends), refusals))) return true
+    if (refusals.length) this.#adapter.report({ type: 'refused', reason: refusals[0] })
     await this.#wait(() => this.service.workMs)
-    if (sends === 'failed') return false
+    if (sends === 'failed' || refusals.length) return false
     if (this.isEnded) return true
     this.report(isRunaway ? 'runaway' : 'completed', [message])
     message.ack()
@@ -212,6 +216,7 @@ export class Runner {
       const { inputs, outputs } = this.service
       const decision = await this.#adapter.decide({
         ...{ id: idOf(message), key: asText(message.key), text: asText(message.value) },
+        routingKey: message.routingKey ?? '',
         ...{ input: aliasOf(inputs[message.input]), outputs: outputs.map(aliasOf) },
       })
       if (decision !== 'held') return decision
@@ -278,9 +283,16 @@ export class Runner {
     }
   }
 
-  /** False if the instance ends before all are stored. @param {Result[][]} results of each output */
-  async #forward(results) {
-    const sends = results.map((own, at) => this.#persist(() => this.#send(at, own)))
+  /**
+   * False if the instance ends before all are stored.
+   * @param {Result[][]} results of each output @param {string[]} [refusals] gets the errors that no resend can mend
+   */
+  async #forward(results, refusals) {
+    const refuse = (/** @type {Error & { type?: string }} */ error) => {
+      if (!refusals || !REFUSALS.includes(error.type ?? '')) throw error
+      refusals.push(error.message)
+    }
+    const sends = results.map((own, at) => this.#persist(() => this.#send(at, own).catch(refuse)))
     return !(await Promise.all(sends)).includes(false)
   }
 
@@ -341,16 +353,19 @@ export class Runner {
 /** @param {Incoming} message */
 const attemptOf = ({ headers }) => Math.max(1, Number(headers?.tabmq_attempt) || 1)
 
+/** @param {Incoming} message */
+const keyOf = ({ key }) => asText(key).slice(0, KEY_CHARS)
+
 /** @param {Incoming} message @returns {import('./types.js').Mark[]} */
 function marksOf(message) {
   const id = idOf(message)
-  return id ? [{ id, route: routeOf(message), key: asText(message.key).slice(0, KEY_CHARS) }] : []
+  return id ? [{ id, route: routeOf(message), key: keyOf(message) }] : []
 }
 
 /** @param {Result} result @returns {import('./types.js').Copy[]} */
 function copiesOf({ message, cause, index }) {
   const id = idOf(cause ?? message)
-  const parent = cause && { route: routeOf(cause), input: cause.input }
+  const parent = cause && { route: routeOf(cause), input: cause.input, key: keyOf(cause) }
   return id ? [{ id, route: routeOf(message), routingKey: message.routingKey, index, parent }] : []
 }
 

@@ -10,18 +10,20 @@ await addTexts('services')
  * @typedef {import('./types.js').Call} Call
  * @typedef {import('./types.js').HandlerError} HandlerError
  * @typedef {{ sends: import('./types.js').Send[], changes: [string, string | null][], error: HandlerError | null }} Answer
+ * @typedef {Pick<Answer, 'sends' | 'changes'> & { fault?: Fault }} Reply an answer as the worker sends it
  * @typedef {{ call: Call | null, known: [string, string][], forgotten: string[] }} Question
- * @typedef {{ kind: 'thrown' | 'output' | 'key' | 'state' | 'async' | 'sends', detail: string, stack: string }} Fault
+ * @typedef {{ kind: 'thrown' | 'output' | 'key' | 'state' | 'async' | 'sends' | 'late' | 'options' | 'json' | 'body',
+ *   detail: string, stack: string }} Fault
  */
 
 /** A call may take so many ticks of so many ms. Counting ticks keeps a busy or sleeping page from blaming the handler. */
 const PATIENCE = { ticks: 20, ms: 100 }
 const MESSAGE_CHARS = 300
-const MAX = { key: LIMITS.nameBytes, state: LIMITS.stateChars, sends: RUNAWAY.descendants }
+const MAX = { key: LIMITS.nameBytes, state: LIMITS.stateChars, sends: RUNAWAY.descendants, body: LIMITS.bodyBytes }
 
 /**
  * The worker's script. It is turned into text, so it must use nothing from outside.
- * @param {{ onmessage: (event: { data: Question }) => void, postMessage: (message: unknown) => void }} scope
+ * @param {EventTarget & { onmessage: (event: { data: Question }) => void, postMessage: (message: unknown) => void }} scope
  * @param {(...given: unknown[]) => unknown} handle @param {typeof MAX} max
  */
 function serve(scope, handle, max) {
@@ -33,14 +35,55 @@ function serve(scope, handle, max) {
     set: (all, key, value) => touched.add(key) && Reflect.set(all, key, value),
     deleteProperty: (all, key) => touched.add(key) && Reflect.deleteProperty(all, key),
   })
-  /** @param {Fault['kind']} fault @param {string} detail */
-  const refusal = (fault, detail = '') => Object.assign(new Error(detail), { fault })
-  /** @param {Error & { fault?: Fault['kind'] }} error @returns {Fault} */
-  const faultOf = (error) => ({
-    kind: error?.fault ?? 'thrown',
-    detail: error?.fault ? error.message : String(error),
-    stack: String(error?.stack),
-  })
+  /** The answer that is not sent yet. @type {Reply | null} */ let open = null
+  class Refusal extends Error {
+    /** @param {Fault['kind']} kind */
+    constructor(kind, detail = '') {
+      super(detail)
+      this.kind = kind
+    }
+  }
+  /** @param {unknown} error @returns {Fault} */
+  function faultOf(error) {
+    if (error instanceof Refusal) return { kind: error.kind, detail: error.message, stack: String(error.stack) }
+    try {
+      if (error instanceof Error) return { kind: 'thrown', detail: String(error), stack: String(error.stack) }
+      return { kind: 'thrown', detail: String(typeof error === 'object' ? JSON.stringify(error) : error), stack: '' }
+    } catch {
+      return { kind: 'thrown', detail: typeof error, stack: '' }
+    }
+  }
+  /** Fails an attempt, or only shows the error if that is over. @param {unknown} error */
+  function fail(error, answer = open) {
+    if (answer && answer === open) answer.fault ??= faultOf(error)
+    else scope.postMessage({ late: faultOf(error) })
+  }
+  /** @param {unknown} value */
+  const jsonOf = (value) =>
+    JSON.stringify(value, (_, one) => {
+      // A Set or a Map would become `{}`.
+      const type = Object.prototype.toString.call(one).slice('[object '.length, -1)
+      if (one && typeof one === 'object' && type !== 'Object' && type !== 'Array') throw new Refusal('json', type)
+      return one
+    })
+  /** @param {string} [text] */
+  const bytesOf = (text) => new TextEncoder().encode(text).length
+  const { port1, port2 } = new MessageChannel()
+  const nextTask = () =>
+    new Promise((resolve) => {
+      port1.onmessage = resolve
+      port2.postMessage(null)
+    })
+  for (const timer of ['setTimeout', 'setInterval', 'requestAnimationFrame'])
+    Reflect.set(scope, timer, () => {
+      throw new Refusal('late')
+    })
+  for (const type of ['error', 'unhandledrejection'])
+    scope.addEventListener(type, (event) => {
+      event.preventDefault()
+      fail(Reflect.get(event, type === 'error' ? 'error' : 'reason'))
+    })
+
   /** @param {string} key @param {string | undefined} json */
   function keep(key, json) {
     if (json === undefined) {
@@ -52,8 +95,10 @@ function serve(scope, handle, max) {
     }
   }
 
-  /** @param {Call} call @param {import('./types.js').Send[]} sends */
-  function decide({ id, key, text, input, outputs }, sends) {
+  /** @param {Call} call @param {Reply} answer */
+  function decide({ input, outputs, ...message }, answer) {
+    const { text } = message
+    let hasReturned = false
     let json = null
     try {
       json = JSON.parse(text)
@@ -62,37 +107,46 @@ function serve(scope, handle, max) {
     }
     /** @param {string} output @param {unknown} body @param {{ key?: string | null, routingKey?: string | null }} options */
     function send(output, body = text, options = {}) {
-      if (!outputs.includes(output)) throw refusal('output', String(output))
-      const [key, routingKey] = [options.key, options.routingKey].map((one) =>
-        one === undefined ? one : String(one ?? ''),
-      )
-      if ([key, routingKey].some((one) => new TextEncoder().encode(one).length > max.key)) throw refusal('key')
-      const value = typeof body === 'string' ? body : String(JSON.stringify(body))
-      if (sends.push({ output, value, key, routingKey }) > max.sends) throw refusal('sends')
+      if (hasReturned) return fail(new Refusal('late'), answer)
+      if (!outputs.includes(output)) throw new Refusal('output', String(output))
+      if (typeof options !== 'object' || !options || Array.isArray(options)) throw new Refusal('options')
+      const [key, routingKey] = [options.key, options.routingKey].map((one) => {
+        if (Object(one) === one) throw new Refusal('options')
+        return one === undefined ? one : String(one ?? '')
+      })
+      if ([key, routingKey].some((one) => bytesOf(one) > max.key)) throw new Refusal('key')
+      const value = typeof body === 'string' ? body : String(jsonOf(body))
+      if (value !== text && bytesOf(value) > max.body) throw new Refusal('body')
+      if (answer.sends.push({ output, value, key, routingKey }) > max.sends) throw new Refusal('sends')
     }
-    if (handle({ id, key, text, json }, input, state, send) instanceof Promise) throw refusal('async')
+    try {
+      if (handle({ ...message, json }, input, state, send) instanceof Promise) throw new Refusal('async')
+    } catch (error) {
+      fail(error)
+    }
+    hasReturned = true
   }
 
-  scope.onmessage = ({ data: { call, known, forgotten } }) => {
+  scope.onmessage = async ({ data: { call, known, forgotten } }) => {
     for (const key of forgotten) keep(key, undefined)
     for (const [key, json] of known) keep(key, json)
-    /** @type {Pick<Answer, 'sends' | 'changes'> & { fault?: Fault }} */ const answer = { sends: [], changes: [] }
-    try {
-      if (call) decide(call, answer.sends)
-    } catch (error) {
-      answer.fault = faultOf(error)
-    }
+    /** @type {Reply} */ const answer = (open = { sends: [], changes: [] })
+    if (call) decide(call, answer)
+    // What its promises do belongs to this message. They run before the first task, and their errors are told before the second.
+    await nextTask()
+    await nextTask()
     for (const key of [...touched].filter((one) => typeof one === 'string'))
       try {
-        const json = JSON.stringify(values[key])
-        if (key.length + json?.length > max.state) throw refusal('state', key)
+        const json = jsonOf(values[key])
+        if (key.length + json?.length > max.state) throw new Refusal('state', key)
         if (json !== stored.get(key)) answer.changes.push([key, json ?? null])
         keep(key, json)
       } catch (error) {
-        answer.fault ??= faultOf(error)
+        fail(error)
         keep(key, stored.get(key))
       }
     touched.clear()
+    open = null
     scope.postMessage(answer)
   }
 }
@@ -106,8 +160,8 @@ export class Sandbox {
   /** @type {(answer: Answer | null) => void} */ #answer = () => {}
   isEnded = false
 
-  /** @param {string} text @param {[string, string][]} state */
-  constructor(text, state) {
+  /** @param {string} text @param {[string, string][]} state @param {(error: HandlerError) => void} failedLate */
+  constructor(text, state, failedLate) {
     this.#lines = text.split('\n').length
     this.#known = state
     // The text begins in the second line.
@@ -116,11 +170,12 @@ export class Sandbox {
     this.#worker = new Worker(host?.policy?.createScriptURL(this.#url) ?? this.#url, { name: 'tabmq handler' })
     this.#worker.onmessage = ({ data }) => {
       if (data === 'started') this.#hasStarted = true
+      else if (data?.late) failedLate(this.#errorOf(data.late))
       else if (data?.sends) this.#answer({ ...data, error: data.fault ? this.#errorOf(data.fault) : null })
     }
     this.#worker.onerror = (event) => {
       event.preventDefault()
-      // An error in a handler's timer belongs to no message.
+      // From then on, the worker reports its own errors.
       if (this.#hasStarted) return
       const message = event.message?.replace(/^Uncaught /, '') ?? t('handler.error.notLoaded')
       this.end({ kind: 'syntax', message, line: Math.min(event.lineno - 1, this.#lines) || null })

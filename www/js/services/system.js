@@ -34,7 +34,7 @@ export class System {
   /** The groups and queues that the user has agreed to read, or that the page has read first. @type {Set<string>} */
   #allowed = new Set()
   /** @type {Map<string, Entry<Instance>>} */ entries = new Map()
-  #accounts = this.#newAccounts()
+  #accounts = new Accounts(() => this.registry.topology(this), { adopts: true })
   /** @type {number | null} */ #seed = null
 
   /** @param {import('./registry.js').Registry<Instance>} registry @param {string} vhost */
@@ -198,10 +198,10 @@ export class System {
     return this.#accounts.ledger.losses
   }
 
-  /** @param {number | null} [seed] */
-  resetCounts(seed = null) {
+  /** @param {number | null} [seed] @param {{ adopts?: boolean }} [options] as for `Accounts` */
+  resetCounts(seed = null, options = {}) {
     this.#accounts.isEnded = true
-    this.#accounts = this.#newAccounts()
+    this.#accounts = new Accounts(() => this.registry.topology(this), options)
     for (const entry of this.entries.values()) entry.tally = new Tally()
     if (seed === this.#seed) return
     this.#seed = seed
@@ -227,10 +227,6 @@ export class System {
     allowHandlers([this.get(name) ?? {}])
     this.entries.get(name)?.handler.run(null)
     this.registry.save()
-  }
-
-  #newAccounts() {
-    return new Accounts(() => this.registry.topology(this))
   }
 
   /**
@@ -259,7 +255,8 @@ export class System {
         decide: (call) => entry.handler.run(call),
         changed: () => this.registry.save(),
         report: (report) => {
-          const { tally } = entry
+          const { tally, handler } = entry
+          if (report.type === 'refused') return handler.fail({ kind: 'refused', message: report.reason, line: null })
           tally.add(report)
           this.#accounts.add({ report, tally, service: instance.service, subscriptions: instance.reads })
         },

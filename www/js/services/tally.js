@@ -8,7 +8,7 @@ export class Tally {
 
   /** @param {import('./types.js').Report} report */
   add(report) {
-    if (report.type === 'interrupted') return
+    if (report.type === 'interrupted' || report.type === 'refused') return
     if ('input' in report) this.#meter('inputs', report.input).add(performance.now(), report.count)
     if (report.type === 'stored') this.#meter('outputs', report.output).add(performance.now(), report.count)
     else this.counts[report.type] += report.count

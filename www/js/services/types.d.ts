@@ -154,7 +154,7 @@ export type Stamp = {
   tabmq_id?: string
   /** The services that it has passed, such as `shop/payment`. See `stepOf` and `hasPassed` (messages.js). */
   tabmq_route?: string
-  /** RabbitMQ: the number of the attempt, from 2. */
+  /** RabbitMQ: the number of the attempt, from 2. Such a copy has its first routing key in `tabmq_routing_key`. */
   tabmq_attempt?: string
 }
 
@@ -179,7 +179,7 @@ export interface Counts {
  * for all that came of it, and has the first of these fates that one of its parts has: waiting, lost, deadLettered, completed.
  */
 export interface Balance {
-  /** The confirmed messages of sources, and other messages with a `traceparent` once a service has finished with them. */
+  /** The confirmed messages of sources, and other messages with a `traceparent`, such as those from before a reload, once a service has finished with them. */
   sent: number
   /** A result that is stored where no service reads it is complete. A source's own message waits for a reader. */
   completed: number
@@ -190,7 +190,7 @@ export interface Balance {
   unchecked: number
   /** Sent messages of which a service has completed a part twice, or has settled one whose work had been interrupted. */
   repeated: number
-  /** Sent messages of which a service has completed a part after a later one with the same source, route and key. */
+  /** Sent messages of which a service has completed a part after a later one with the same source, route and keys on the way. */
   reordered: number
 }
 
@@ -314,7 +314,7 @@ export interface Outgoing {
   key: Uint8Array | string | null
   value: Uint8Array | string | null
   headers?: Stamp
-  /** Replaces that of an output to an exchange. */
+  /** Replaces that of an output to an exchange. Of an incoming message on RabbitMQ: the one that it was published with. */
   routingKey?: string
   correlationId?: string
 }
@@ -338,7 +338,7 @@ export type Copy = {
   route: string
   routingKey?: string
   index: number
-  parent?: { route: string; input: number }
+  parent?: { route: string; input: number; key: string }
 }
 
 export type Ending = 'completed' | 'deadLettered' | 'dropped' | 'runaway'
@@ -348,8 +348,9 @@ export type Report =
   | { type: 'stored'; count: number; output: number; copies: Copy[] }
   | { type: 'sent'; count: number; ids: string[] }
   | { type: 'failed'; count: number }
+  | { type: 'refused'; reason: string }
 
-export type Call = { id: string; key: string; text: string; input: string; outputs: string[] }
+export type Call = { id: string; key: string; routingKey: string; text: string; input: string; outputs: string[] }
 export type Send = { output: string; value: string; key?: string; routingKey?: string }
 /** `held`: the handler can't run now. */
 export type Decision = Send[] | 'failed' | 'held'

@@ -78,7 +78,8 @@ function amqpRouting({ rabbitmq: [setup] }, note) {
   const varies = (output) =>
     hasBlanks(output) ||
     setup.services.some(
-      ({ handler, outputs }) => handler?.includes('routingKey') && outputs.some((one) => isSamePlace(one, output)),
+      ({ handler, outputs }) =>
+        /(?<!message\.)routingKey/.test(handler ?? '') && outputs.some((one) => isSamePlace(one, output)),
     )
 
   /** @param {string} exchange @param {string | null} routingKey null if it varies */

@@ -103,6 +103,8 @@ function carriedOver(service, from, to, note) {
   )
   const rate = to === 'kafka' ? service.rate : Math.min(service.rate, QUEUE_RATE_MAX)
   if (rate < service.rate) note('rate', name)
+  if (from === 'rabbitmq' && service.handler?.includes('message.routingKey'))
+    note('lost', `message.routingKey (${name})`)
   if (isSource(service) && key) note(`${to}Key`, name)
   if (!isSource(service) && canFail(service) && retry.retries)
     note(to === 'rabbitmq' ? 'retryLater' : 'retryInPlace', name)
@@ -114,6 +116,8 @@ function carriedOver(service, from, to, note) {
 /** A name that every broker takes, and that means nothing special to one. @param {string} name */
 const slug = (name) =>
   name
+    // The blanks of a routing key, such as `{info|error}`.
+    .replace(/\.?\{[^{}]*\}/g, '')
     .replace(/[^\w.-]+/g, '-')
     .replace(/^([_.-]|amq\.|ActiveMQ\.|VirtualTopic\.|Consumer\.)+|[.-]+$/g, '')
     .slice(0, 50) || 'messages'

@@ -40,7 +40,7 @@ export default {
   'handler.start.join': 'Join two inputs',
   'handler.start.once': 'Ignore duplicates',
   'handler.hint':
-    'message has text, json, key and id, and input is where it came from. state is the service’s database. To fail the attempt, throw.',
+    'Your lines run for each message, without a function around them. message has text, json, key, routingKey and id, and input is where it came from. state is the service’s database. To fail the attempt, throw.',
   'handler.consent': 'This handler came with a link or a file. It would have access to this site’s data.',
   'handler.trust': 'I trust this handler. Run it.',
   'handler.error.output': 'The service has no output “{name}”.',
@@ -48,6 +48,11 @@ export default {
   'handler.error.state': 'The value of “{name}” in state has more than {max} characters.',
   'handler.error.sends': 'It sent more than {max} messages at once.',
   'handler.error.async': 'It returned a promise, but a handler can’t wait.',
+  'handler.error.late': 'A handler can’t wait: it must send before it returns, without timers or promises.',
+  'handler.error.options':
+    'The third argument of send must be an object whose key and routingKey are texts or numbers.',
+  'handler.error.json': 'JSON can’t hold a value of type {name}. Use an array or a plain object.',
+  'handler.error.body': 'A message can have at most {max} bytes.',
   'handler.error.endless': 'It did not return within {seconds} {seconds:second|seconds}.',
   'handler.error.notLoaded': 'The browser refused to start its worker.',
   'service.field.handler': 'Handler',

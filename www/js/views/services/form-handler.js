@@ -3,7 +3,6 @@ import { html } from 'lit'
 import { js } from '../../commands/quoting.js'
 import { t } from '../../i18n/index.js'
 import { field, openWhen } from '../../kit/field.js'
-import { HANDLER_HEAD } from '../../services/model.js'
 
 /** @typedef {{ inputs: string[], outputs: string[] }} Names as a handler knows them */
 
@@ -65,7 +64,6 @@ export function handlerView(form, editor, { isOpen, isForeign, status, ...names 
     ${editor} ${trouble ? html`<p class="bad" data-handler-trouble>${trouble}</p>` : ''}
     ${isForeign ? field(form, 'isTrusted', { type: 'checkbox', label: t('handler.trust') }) : ''}
     <p class="hint">
-      <code>${HANDLER_HEAD} … }</code><br />
       <code>send(${names.outputs.map((name) => js(name)).join(' | ') || 'output'}, body, { key, routingKey })</code
       ><br />
       ${t('handler.hint')}

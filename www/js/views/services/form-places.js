@@ -10,7 +10,8 @@ import { KINDS, aliasOf } from '../../services/model.js'
 /**
  * @typedef {import('../../services/types.js').Place} Place
  * @typedef {Record<string, string>} Values
- * @typedef {{ name: string, kind: string, key: string, first?: Place }} Row the names of its fields
+ * @typedef {{ name: string, kind: string, key: string, first?: Place, usualKind: string, isKindChosen?: boolean }} Row
+ *   the names of its fields
  */
 
 export class PlaceRows {
@@ -73,7 +74,10 @@ export class PlaceRows {
       const [kind, type] = [values[row.kind], this.#typeOf(row, values)]
       const list = this.#known.flatMap((one) => (one.kind === kind && one.name) || [])
       const key = type === 'headers' ? t('service.field.headers') : t(`service.key.${side}`)
-      return html`<div class="row">
+      return html`<div
+        class="row"
+        @input=${(/** @type {import('../../kit/field.js').Entered} */ { target }) => this.#entered(row, target.name, form)}
+      >
         ${field(form, row.name, { label: t(`service.side.${side}`), list, width: options.length > 1 ? 12 : 18, placeholder: t(`service.blank.${kind}`) })}
         ${options.length > 1 ? field(form, row.kind, { label: t('service.placeKind'), type: 'select', options }) : ''}
         ${kind === 'exchange' && type !== 'fanout' ? field(form, row.key, { label: key, mono: true, width: 10 }) : ''}
@@ -98,6 +102,18 @@ export class PlaceRows {
     return html`${this.#rows.map(view)} ${hint ? html`<p class="hint">${hint}</p>` : ''}`
   }
 
+  /** A name gets the kind of the place that has it, unless the user has chosen one. @param {Row} row @param {string} field @param {import('../../kit/field.js').Form} form */
+  #entered(row, field, form) {
+    const { values } = form
+    row.isKindChosen ||= field === row.kind
+    if (field !== row.name || row.isKindChosen) return
+    const kinds = this.#known.flatMap(({ name, kind }) => (name && name === values[row.name].trim() ? kind : []))
+    values[row.kind] = kinds.find((kind) => kind === row.usualKind) ?? kinds[0] ?? row.usualKind
+    // An empty binding key would match next to nothing.
+    if (this.#typeOf(row, values) === 'topic') values[row.key] ||= '#'
+    form.set(row.kind, values[row.kind])
+  }
+
   /** @param {Values} values @param {Place} [first] */
   #add(values, first) {
     const [name, kind, key] = ['', 'Kind', 'Key'].map(
@@ -106,7 +122,7 @@ export class PlaceRows {
     values[name] = first?.name ?? ''
     values[kind] = first?.kind ?? values[`${this.#side}Kind`] ?? KINDS[this.#broker][0]
     values[key] = first?.arguments ? formatHeaders(first.arguments) : (first?.routingKey ?? '')
-    this.#rows.push({ name, kind, key, first })
+    this.#rows.push({ name, kind, key, first, usualKind: values[kind] })
     return { name }
   }
 

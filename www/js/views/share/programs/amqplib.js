@@ -113,17 +113,19 @@ function consumer(service, all) {
     dead
       ? moveTo(literal(dead.name), `tabmq_attempt: undefined, 'x-death': deaths(message, ${queue})`, 'undefined')
       : [ack && 'channel.reject(message, false)']
+  const routingKey = "headers['tabmq_routing_key'] ?? message.fields.routingKey"
+  const kept = service.handler ? `, tabmq_routing_key: ${routingKey}` : ''
   /** @param {string} queue */
   const retryLater = (queue) => [
     '// When the copy expires, the retry queue dead-letters it back. Later messages overtake it meanwhile.',
-    moveTo(`${queue} + '.retry'`, 'tabmq_attempt: String(attempt + 1)', String(retry.delayMs)),
+    moveTo(`${queue} + '.retry'`, `tabmq_attempt: String(attempt + 1)${kept}`, String(retry.delayMs)),
   ]
   const isAnswering = options.reply !== null
   const read = [
     (outputs.length || canFail(service)) && 'headers = {}',
     (outputs.length || isAnswering) && 'correlationId',
   ].filter(Boolean)
-  const decision = all.decision(service, 'place', "headers['tabmq_key']")
+  const decision = all.decision(service, 'place', "headers['tabmq_key']", routingKey)
   /** @param {string} queue @param {string} place the name of the input @param {Parameters<typeof work>[2]} [how] */
   const consume = (queue, place, how) =>
     block(

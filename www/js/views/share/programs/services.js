@@ -49,15 +49,19 @@ const ONE_AT_A_TIME = [
 
 const DECIDE = [
   '// Runs a handler. Returns what it sends, or null if it throws. Its state is in memory, and ends with this program.',
-  'function decide({ handle, state, outputs }, input, text, key, headers) {',
+  "function decide({ handle, state, outputs }, input, text, key, headers, routingKey = '') {",
   '  const sends = []',
+  '  let hasReturned = false',
   '  function send(output, body = text, options = {}) {',
+  "    if (hasReturned) throw new Error('A handler must send before it returns')",
+  "    if (typeof options !== 'object' || [options.key, options.routingKey].some((one) => Object(one) === one))",
+  "      throw new Error('The third argument of send must be an object with texts or numbers')",
   "    if (!outputs.includes(output)) throw new Error('The service has no output ' + output)",
   "    const own = String((options.key === undefined ? key : options.key) ?? '') || undefined",
   "    const routingKey = options.routingKey === undefined ? undefined : String(options.routingKey ?? '')",
   "    sends.push({ output, text: typeof body === 'string' ? body : JSON.stringify(body), key: own, routingKey })",
   '  }',
-  "  const message = { id: String(headers.traceparent).split('-')[1] ?? '', key: String(key ?? ''), text, json: null }",
+  "  const message = { id: String(headers.traceparent).split('-')[1] ?? '', key: String(key ?? ''), routingKey, text, json: null }",
   '  try {',
   '    message.json = JSON.parse(text)',
   '  } catch {}',
@@ -65,8 +69,10 @@ const DECIDE = [
   '    handle(message, input, state, send)',
   '    return sends',
   '  } catch (error) {',
-  '    console.error(String(error))',
+  '    console.error(error instanceof Error ? String(error) : error)',
   '    return null',
+  '  } finally {',
+  '    hasReturned = true',
   '  }',
   '}',
 ]
@@ -121,8 +127,9 @@ export class Services {
   /**
    * Declares a service's handler, and returns the expression that runs it on `body` and `headers`; '' if it has none.
    * @param {Service} service @param {string} place an expression for the name of the input @param {string} key an expression
+   * @param {string} [routingKey] an expression
    */
-  decision({ name, handler, inputs, outputs }, place, key) {
+  decision({ name, handler, inputs, outputs }, place, key, routingKey) {
     if (!handler) return ''
     const own = `handler${this.#handlers.length + 1}`
     this.helpers.add(DECIDE)
@@ -136,7 +143,7 @@ export class Services {
     ])
     const aliases = literal(inputs.map((one) => [one.name, aliasOf(one)]))
     const input = inputs.length > 1 ? `new Map(${aliases}).get(${place})` : literal(aliasOf(inputs[0]))
-    return `decide(${own}, ${input}, body, ${key}, headers)`
+    return `decide(${own}, ${input}, body, ${key}, headers${routingKey ? `, ${routingKey}` : ''})`
   }
 
   /** @param {number} perSecond @param {number} count @param {Lines} lines */
