@@ -228,7 +228,7 @@ function atLimits(broker) {
           options: { prefetch: LIMITS.prefetch },
         }),
       ],
-      note: /is called k{24} in.*is called n1-a-\*\.# in.*“\{a\|b\}” is called a in/,
+      note: /is called k{24} in.*is called n1-a-\*\.# in.*“\{a\|b\}” is always “a”/,
     },
     'headers exchanges': {
       definitions: {
