@@ -138,6 +138,8 @@ test('a preset starts clean, and a system keeps its own notes and dead letters',
     await choose('twice')
     if (broker === 'activemq') await says(page, 'dialog:last-of-type', /deletes the messages in: orders/)
     await page.click('[data-answer=anyway]')
+    // The map closes a card's controls when it gets the hint.
+    await page.waitForSelector('[data-hint]')
     await page.click(`${card('service:payment')} .map-face`)
     await says(page, '.map-state', /order 1/)
     assert.doesNotMatch(await page.innerText('.map-state'), /stale/)
