@@ -3,12 +3,12 @@ import { TabmqOptionError } from '../base/index.js'
 
 /** The shortest time between two reports of progress, in ms. */
 const PROGRESS_EVERY_MS = 50
-const ATTEMPT = Symbol('attempt')
+const GET_SIGNAL = Symbol('signal')
 /** A getter for each job would keep the jobs in memory for longer. */
 const SIGNAL = {
-  /** @this {{ [ATTEMPT]: Attempt }} */
+  /** @this {{ [GET_SIGNAL]: () => AbortSignal }} */
   get() {
-    return this[ATTEMPT].signal
+    return this[GET_SIGNAL]()
   },
   enumerable: true,
   configurable: true,
@@ -42,7 +42,7 @@ export class Attempt {
 
   /** @param {Omit<import('../jobs.js').Job, 'signal'>} job */
   withSignal(job) {
-    Object.defineProperty(job, ATTEMPT, { value: this })
+    Object.defineProperty(job, GET_SIGNAL, { value: () => this.signal, configurable: true })
     return /** @type {import('../jobs.js').Job} */ (Object.defineProperty(job, 'signal', SIGNAL))
   }
 
