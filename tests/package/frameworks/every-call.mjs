@@ -194,6 +194,8 @@ async function queues({ call, open, state, cluster }) {
   assert.deepEqual([await data.files[0].text(), signal.aborted], ['a picture', false])
   await worker.close()
   assert.deepEqual(await call(uploads, 'failed', { limit: 1 }), [])
+  assert.deepEqual(await call(uploads, 'list', { limit: 1 }), [])
+  assert.deepEqual((await call(uploads, 'watch', { limit: 1 })).getSnapshot(), [])
   await uploads.close()
   await queues.close()
 }
