@@ -8,7 +8,7 @@ import { within } from './waiting.js'
 const STORE = 'files'
 const ANSWER_WAIT_MS = 60_000
 /** Chromium never answers a read beyond the end of a file that is cut short. */
-const PROBE_WAIT_MS = 20_000
+const PROBE_WAIT_S = 20
 /** A write gets one more ms for so many bytes. */
 const BYTES_PER_MS = 2000
 
@@ -26,11 +26,16 @@ export const randomText = () =>
 const rangeOf = (parts) => IDBKeyRange.bound(parts, [...parts, []])
 
 /** A row may outlast the file that holds its bytes. Undefined if it has not. @param {Blob} blob @returns {Promise<unknown>} */
-export const whyLost = (blob) =>
-  within(PROBE_WAIT_MS, blob.slice(-1).arrayBuffer(), () => new Error("its end can't be read")).then(
-    ({ byteLength }) => (byteLength > 0 ? undefined : 'it is cut short'),
-    (error) => error,
-  )
+export function whyLost(blob) {
+  /** @type {ReturnType<typeof setInterval>} */ let timer
+  let seconds = 0
+  return new Promise((resolve) => {
+    // Counting ticks leaves out the time in which a handler holds up the thread.
+    timer = setInterval(() => ++seconds === PROBE_WAIT_S && resolve("its end can't be read"), 1000)
+    const reading = blob.slice(-1).arrayBuffer()
+    reading.then(({ byteLength }) => resolve(byteLength > 0 ? undefined : 'it is cut short'), resolve)
+  }).finally(() => clearInterval(timer))
+}
 
 export class JobFiles {
   #database
