@@ -131,7 +131,7 @@ function receivedOf(channel, store, source, message) {
     copyTo(queue, retry) {
       const kept = Object.entries(headers ?? {}).filter(([name]) => !NOT_COPIED.includes(name))
       const added = retry
-        ? { tabmq_attempt: String(retry.attempt), tabmq_routing_key: headers?.tabmq_routing_key ?? message.routingKey }
+        ? { tabmq_attempt: String(retry.attempt), ...retry.headers }
         : { 'x-death': deathsIn(message, source) }
       return store(queue, /** @type {Uint8Array | null} */ (message.body), {
         ...message.properties,

@@ -218,18 +218,20 @@ export class QueueInstance extends Sender {
       await copyTo?.(queue, retry)
       this.#finish(delivery, 'ack')
     }
+    // The way back from a retry queue replaces it.
+    const routingKey = broker === 'rabbitmq' ? String(headers.tabmq_routing_key ?? message.routingKey) : ''
+    const retry = { delayMs: service.retry.delayMs, headers: service.handler ? { tabmq_routing_key: routingKey } : {} }
     return {
       ...{
         input,
         value: body,
         key: group ?? headers.tabmq_key?.toString() ?? null,
-        // The way back from a retry queue replaces it.
-        routingKey: broker === 'rabbitmq' ? String(headers.tabmq_routing_key ?? message.routingKey) : '',
+        routingKey,
         headers: stampOf(headers),
         correlationId,
       },
       ack: () => this.#succeed(delivery, message),
-      retryLater: retries && ((attempt) => moveTo(retries.name, { attempt, delayMs: service.retry.delayMs })),
+      retryLater: retries && ((attempt) => moveTo(retries.name, { attempt, ...retry })),
       giveUp: async () => {
         if (broker === 'rabbitmq') {
           await (dead ? moveTo(dead.name) : this.#finish(delivery, 'reject'))

@@ -138,7 +138,7 @@ export interface Received {
   /** Sends a text to the message's `reply_to`; null if it has none. */
   reply: ((text: string) => void) | null
   /** AMQP: publishes it to a queue, and resolves with the confirm. A copy for a retry expires after the delay. */
-  copyTo?: (queue: string, retry?: { attempt: number; delayMs: number }) => Promise<unknown>
+  copyTo?: (queue: string, retry?: { attempt: number; delayMs: number; headers: object }) => Promise<unknown>
   /** If the connection has just closed, this has no effect, and the message is delivered again. */
   settle(outcome: Outcome): void
 }

@@ -154,7 +154,7 @@ export type Stamp = {
   tabmq_id?: string
   /** The services that it has passed, such as `shop/payment`. See `stepOf` and `hasPassed` (messages.js). */
   tabmq_route?: string
-  /** RabbitMQ: the number of the attempt, from 2. Such a copy has its first routing key in `tabmq_routing_key`. */
+  /** RabbitMQ: the number of the attempt, from 2. With a handler, such a copy has its first routing key in `tabmq_routing_key`. */
   tabmq_attempt?: string
 }
 

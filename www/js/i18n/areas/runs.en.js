@@ -4,6 +4,7 @@ export default {
   'runs.starting': 'Starting the services…',
   'runs.removes': 'This removes your services on that broker: {names}. Topics and queues stay.',
   'runs.uses': 'The new services will write to what you already have there, and consume its messages: {names}.',
+  'runs.writes': 'The new services will send to and read from what you already have there: {names}.',
   'runs.empties': 'The preset starts with empty queues, so this deletes the messages in: {names}.',
   'runs.go': 'Just go to {broker}',
   'runs.anyway': 'Run anyway',

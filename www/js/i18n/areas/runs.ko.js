@@ -4,6 +4,7 @@ export default {
   'runs.starting': '서비스를 시작하는 중…',
   'runs.removes': '이 브로커에 만들어 둔 다음 서비스를 제거합니다: {names}. 토픽과 큐는 그대로 남습니다.',
   'runs.uses': '새 서비스가 이미 있는 다음 항목에 메시지를 보내고, 그 안의 메시지도 소비합니다: {names}.',
+  'runs.writes': '새 서비스가 이미 있는 다음 항목에 메시지를 보내고, 거기서 메시지를 받습니다: {names}.',
   'runs.empties': '프리셋은 빈 큐에서 시작하므로 다음 큐의 메시지를 삭제합니다: {names}.',
   'runs.go': '{broker} 화면으로 이동만 하기',
   'runs.anyway': '그래도 실행',

@@ -203,10 +203,10 @@ const furtherLine = ({ name, label, value, tone, title }) =>
   >`
 
 /** @param {Edge} edge @param {Context} context */
-function side({ to, side, isOnRoute, ownCount }, { hrefOf }) {
+function side({ to, side, isOnRoute, own }, { hrefOf }) {
   const all = to.backlog ?? { count: to.stored ?? 0, isPartial: to.stored === undefined }
-  const backlog = ownCount === undefined ? all : { count: ownCount, isPartial: false }
-  const isShared = to.isShared && ownCount === undefined
+  const backlog = own ?? all
+  const isShared = to.isShared && !own
   return html`<a
     class="map-side map-facts ${backlog.count && !isShared ? side : ''}"
     data-side=${side}

@@ -181,11 +181,14 @@ export class Graph {
       const isSide = kind !== 'exchange' && !folded.length && ins.length > 0 && ins.every(({ side }) => side)
       if (!isSide || !outs.every(({ side, to }) => side || ins.some(({ from }) => from === to))) continue
       node.isShared = ins.length > 1
+      const counted = ins.reduce((sum, { from }) => sum + (from.own ? (from.status?.counts.deadLettered ?? 0) : 0), 0)
+      const all = node.backlog?.count ?? 0
       for (const edge of ins) {
         edge.from.folded.push(edge)
-        // ActiveMQ's also has the dead letters of services that are gone.
+        // ActiveMQ's also has the dead letters of services that are gone, and those from before a reload.
         const own = edge.from.own && edge.side === 'dead' ? edge.from.status?.counts.deadLettered : undefined
-        if (own !== undefined && node.name === 'ActiveMQ.DLQ') edge.ownCount = Math.min(own, node.backlog?.count ?? 0)
+        if (own !== undefined && node.name === 'ActiveMQ.DLQ')
+          edge.own = { count: Math.min(own, all), isPartial: counted < all }
       }
       this.#absorb(node, ins[0].from)
     }

@@ -76,7 +76,7 @@ export interface Edge {
   keys: string[]
   side?: Side | undefined
   /** The service's own dead letters, in a queue that all services share. */
-  ownCount?: number
+  own?: { count: number; isPartial: boolean }
   /** The followed message has passed it. */
   isOnRoute?: boolean
   /** The subscriber's own queue through which it leads. */

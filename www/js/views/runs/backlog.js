@@ -23,11 +23,16 @@ export async function queuesOf({ broker, vhost }, wanted) {
     .map((queue) => ({ ...queue, purge: () => server.api('DELETE', path`queues/${vhost}/${queue.name}/contents`) }))
 }
 
-/** @param {Services} system without services @param {Service[]} wanted @param {AbortSignal} signal */
-export async function dropBacklog(system, wanted, signal) {
+/**
+ * The offsets of a group that the page has not made, or that still has members, may be the user's, and stay.
+ * @param {Services} system without services @param {Service[]} wanted @param {Service[]} earlier @param {AbortSignal} signal
+ */
+export async function dropBacklog(system, wanted, earlier, signal) {
   for (const { purge } of await queuesOf(system, wanted)) await purge()
   if (system.broker !== 'kafka') return
-  for (const service of wanted)
+  const { groups } = app.store.model
+  const isOurs = (/** @type {string} */ id) => !groups.has(id) || earlier.some((one) => groupOf(one) === id)
+  for (const service of wanted.filter((one) => isOurs(groupOf(one))))
     for (const { name: topic } of service.inputs) {
       const partitions = await app.admin.fetchTopicOffsets(topic)
       if (partitions.every(({ high, low }) => high === low)) continue
@@ -35,6 +40,7 @@ export async function dropBacklog(system, wanted, signal) {
       while (app.store.model.groups.get(groupId)?.members.length && performance.now() < until && !signal.aborted)
         await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
       signal.throwIfAborted()
-      await app.admin.setOffsets({ groupId, topic, partitions })
+      if (!app.store.model.groups.get(groupId)?.members.length)
+        await app.admin.setOffsets({ groupId, topic, partitions })
     }
 }

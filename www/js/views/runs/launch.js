@@ -80,7 +80,7 @@ async function moveOf(here, to, signal) {
 
 /** False if the user declines. @param {Scenario} scenario @param {() => string} hint @param {AbortSignal} signal */
 export async function runPreset(scenario, hint, signal) {
-  const warnings = await warningsOf(scenario)
+  const warnings = await warningsOf(scenario, true)
   const filled = (await queuesOf(await servicesAt(scenario), systemOf(scenario))).filter(({ messages }) => messages)
   if (filled.length) warnings.push(t('runs.empties', { names: namesOf(filled) }))
   if (!(await ask(scenario.broker, warnings, ['anyway']))) return false
@@ -138,16 +138,17 @@ async function replace(scenario, signal, { isClean = false } = {}) {
     all.map((one) => ({ ...one, services: [] })),
   )
   await putOn(read({ ...scenario, services: [], rabbitmq, activemq }).scenario, { signal })
+  const earlier = [...made[broker], ...services.list()]
   made[broker].push(...systemOf(scenario))
   signal.throwIfAborted()
   await Promise.all(services.list().map(({ name }) => services.remove(name)))
-  if (isClean) await dropBacklog(services, systemOf(scenario), signal)
+  if (isClean) await dropBacklog(services, systemOf(scenario), earlier, signal)
   if (scenario.shown) app.store.selectedTopic = scenario.shown
   return restart(scenario)
 }
 
 /** Says which of the user's services it would remove, and which of the user's places it would use. @param {Scenario} scenario */
-async function warningsOf(scenario) {
+async function warningsOf(scenario, isPreset = false) {
   await app.demo.begun
   const [system, wanted] = [await servicesAt(scenario), systemOf(scenario)]
   const { broker, vhost, registry } = system
@@ -164,9 +165,10 @@ async function warningsOf(scenario) {
   const taken = (await registry.places(vhost)).filter(
     (place) => needed.some((one) => isSamePlace(one, place)) && !known.some((one) => isSamePlace(one, place)),
   )
+  const names = namesOf(taken)
   return [
     own.length ? t('runs.removes', { names: namesOf(own) }) : '',
-    taken.length ? t('runs.uses', { names: namesOf(taken) }) : '',
+    taken.length ? (isPreset ? t('runs.writes', { names }) : t('runs.uses', { names })) : '',
   ].filter(Boolean)
 }
 
