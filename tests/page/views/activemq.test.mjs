@@ -132,7 +132,7 @@ test('own destinations and consumers, a delay, and clear errors for bad input', 
   await says(page, 'dialog .error', /comma/)
   await submit(page, { name: 'prices', kind: 'topic' })
   await drag(page, 'exchange:prices', '.qp-of-consumer')
-  await page.click('dialog summary')
+  await page.click('dialog details:has([name=durable]) > summary')
   await page.check('dialog [name=durable]')
   await page.fill('dialog [name=selector]', 'n == 1')
   await page.keyboard.press('Enter')
