@@ -152,7 +152,7 @@ test('own destinations and consumers, a delay, and clear errors for bad input', 
 
   await page.click('.qp-consumer [data-menu]')
   await page.click('[data-menu-do=settings]')
-  await page.click('dialog summary')
+  await page.click('dialog details:has([name=selector]) > summary')
   await page.fill('dialog [name=selector]', 'n >')
   await page.keyboard.press('Enter')
   await says(page, 'dialog .note.bad', /Invalid selector/)
