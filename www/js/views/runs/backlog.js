@@ -6,6 +6,8 @@ import { deadLettersOf, groupOf, isSamePlace, placesOf } from '../../services/mo
 
 /** A killed member stays in its group until its session times out. In ms. */
 const [LEAVE_MS, LOOK_MS] = [20_000, 50]
+/** The groups that were there before a preset used them. @type {Set<string>} */
+const foreign = new Set()
 
 /** The existing queues that these services use, other than for dead letters. @param {Services} system @param {Service[]} wanted */
 export async function queuesOf({ broker, vhost }, wanted) {
@@ -31,8 +33,9 @@ export async function dropBacklog(system, wanted, earlier, signal) {
   for (const { purge } of await queuesOf(system, wanted)) await purge()
   if (system.broker !== 'kafka') return
   const { groups } = app.store.model
-  const isOurs = (/** @type {string} */ id) => !groups.has(id) || earlier.some((one) => groupOf(one) === id)
-  for (const service of wanted.filter((one) => isOurs(groupOf(one))))
+  for (const id of wanted.map(groupOf))
+    if (groups.has(id) && !earlier.some((one) => groupOf(one) === id)) foreign.add(id)
+  for (const service of wanted.filter((one) => !foreign.has(groupOf(one))))
     for (const { name: topic } of service.inputs) {
       const partitions = await app.admin.fetchTopicOffsets(topic)
       if (partitions.every(({ high, low }) => high === low)) continue
