@@ -63,10 +63,10 @@ export async function java(profile, file, args, flags = BRIEFLY) {
 
 /** The caller must call `close`. @param {string[]} [flags] of Java */
 export async function startActiveMq(flags) {
-  const port = await freePorts(2)
+  const port = await freePorts(3)
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-activemq-'))
   async function start() {
-    const broker = await java('broker', 'Broker.java', [`${port}`, `${port + 1}`, folder], flags)
+    const broker = await java('broker', 'Broker.java', [`${port}`, `${port + 1}`, folder, `${port + 2}`], flags)
     const ready = new Promise((resolve) =>
       broker.child.stdout.on('data', () => /^ready$/m.test(broker.printed.out) && resolve(null)),
     )
@@ -77,6 +77,7 @@ export async function startActiveMq(flags) {
   return {
     stompUrl: `stomp://127.0.0.1:${port}`,
     openwireUrl: `tcp://127.0.0.1:${port + 1}`,
+    activemqAmqpUrl: `amqp://127.0.0.1:${port + 2}`,
     /** It dispatches in threads of its own, so only time shows that nothing more comes. */
     settleMs: 300,
     /** Kills it, and starts it with its data. */

@@ -1,4 +1,4 @@
-// Runs ActiveMQ Classic with its defaults and its scheduler, without syncing its disk: Broker.java STOMP_PORT OPENWIRE_PORT FOLDER
+// Runs ActiveMQ Classic with its defaults and its scheduler, without syncing its disk: Broker.java STOMP_PORT OPENWIRE_PORT FOLDER [AMQP_PORT]
 // With -Dlogin=NAME:PASSWORD only that user can log in.
 
 import java.io.File;
@@ -27,6 +27,7 @@ public class Broker {
         }
         broker.addConnector("stomp://127.0.0.1:" + args[0]);
         broker.addConnector("tcp://127.0.0.1:" + args[1]);
+        if (args.length > 3) broker.addConnector("amqp://127.0.0.1:" + args[3] + "?transport.transformer=jms");
         broker.start();
         System.out.println("ready");
         broker.waitUntilStopped();
