@@ -8,6 +8,7 @@
 
 pub mod access;
 mod age;
+pub mod amqp1;
 mod arguments;
 #[doc(hidden)]
 pub mod audit;

@@ -1,0 +1,92 @@
+//! The protocol headers, SASL and the open.
+
+use bytes::Bytes;
+use tabmq_base::time::{Duration, Instant};
+
+use super::{Endpoint, Phase, Request, Socket, write};
+use crate::error::{Condition, Error};
+use crate::frame::{HEADER, SASL_HEADER};
+use crate::limits::{FRAME_BYTES_MAX, FRAME_BYTES_MIN, IDLE_TIMEOUT_MS};
+use crate::performatives::Open;
+use crate::types::{Fields, Value, code};
+
+impl Endpoint {
+    /// After a refusal, the socket stays until the client closes it or the time is up.
+    pub fn answer_login(&mut self, now: Instant, is_accepted: bool, socket: &mut Socket) {
+        write(socket, 0, code::SASL_OUTCOME, vec![Value::Ubyte((!is_accepted).into())]);
+        if is_accepted { self.phase = Phase::Header } else { socket.drain(now) }
+    }
+
+    pub fn open(&mut self, capabilities: &[&str], properties: Vec<(Value, Value)>, socket: &mut Socket) {
+        let mut open = vec![Value::Null; 10];
+        open[0] = Value::string("tabmq");
+        open[2] = Value::Uint(FRAME_BYTES_MAX);
+        open[3] = Value::Ushort(self.offer.channel_max);
+        open[4] = if self.offer.is_in_process { Value::Null } else { Value::Uint(IDLE_TIMEOUT_MS) };
+        open[7] = Value::symbols(capabilities);
+        open[9] = Value::Map(properties);
+        write(socket, 0, code::OPEN, open);
+        socket.end_handshake();
+        self.phase = Phase::Open;
+    }
+
+    /// Another header is answered with the right one, and ends the connection.
+    pub(super) fn read_header(&mut self, socket: &mut Socket) -> bool {
+        if socket.input.len() < HEADER.len() {
+            return false;
+        }
+        let expected = if self.phase == Phase::SaslHeader { SASL_HEADER } else { HEADER };
+        socket.output.extend_from_slice(&expected);
+        if socket.take(expected.len()) != expected[..] {
+            self.close(None, socket);
+        } else if self.phase == Phase::SaslHeader {
+            write(socket, 0, code::SASL_MECHANISMS, vec![Value::symbols(&["PLAIN", "ANONYMOUS"])]);
+            self.phase = Phase::Login;
+        } else {
+            self.phase = Phase::Opening;
+        }
+        true
+    }
+
+    pub(super) fn read_login(&mut self, now: Instant, init: &Fields, socket: &mut Socket) {
+        let login = match init.get(0).as_str() {
+            Some("ANONYMOUS") => Some(None),
+            Some("PLAIN") => init.binary(1).ok().and_then(read_plain).map(Some),
+            _ => None,
+        };
+        match login {
+            Some(login) => self.requests.push_back(Request::Login(login)),
+            None => self.answer_login(now, false, socket),
+        }
+    }
+
+    pub(super) fn read_open(&mut self, mut open: Fields, socket: &mut Socket) -> Result<(), Error> {
+        self.frame_bytes_max = open.number(2)?.unwrap_or(u32::MAX);
+        if self.frame_bytes_max < FRAME_BYTES_MIN {
+            let text = format!("max-frame-size must be at least {FRAME_BYTES_MIN} bytes");
+            return Err(Condition::INVALID_FIELD.because(text));
+        }
+        let beat_after = open.number(4)?.unwrap_or(0).div_ceil(2);
+        let silence_max = if self.offer.is_in_process { 0 } else { 2 * IDLE_TIMEOUT_MS };
+        socket.set_heartbeats(
+            Duration::from_millis(beat_after.into()),
+            Duration::from_millis(silence_max.into()),
+        );
+        self.requests.push_back(Request::Open(Open {
+            container_id: open.text(0)?.unwrap_or_default().to_owned(),
+            hostname: open.text(1)?.map(str::to_owned),
+            properties: open.take(9),
+        }));
+        Ok(())
+    }
+}
+
+/// RFC 4616. Nobody may act as another user.
+fn read_plain(response: &Bytes) -> Option<(String, Bytes)> {
+    match response.splitn(4, |byte| *byte == 0).collect::<Vec<_>>()[..] {
+        [identity, user, password] if identity.is_empty() || identity == user => {
+            Some((std::str::from_utf8(user).ok()?.to_owned(), response.slice_ref(password)))
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,48 @@
+//! The errors that end a delivery, a link or a connection.
+
+use crate::types::{Value, code};
+
+/// The conditions of the specification, without their prefix `amqp:`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Condition(&'static str);
+
+/// A condition with its cause.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Error {
+    /// What clients match.
+    pub condition: Condition,
+    /// For people.
+    pub description: String,
+}
+
+impl Condition {
+    pub const DECODE_ERROR: Self = Self("decode-error");
+    pub const FRAMING_ERROR: Self = Self("connection:framing-error");
+    pub const HANDLE_IN_USE: Self = Self("session:handle-in-use");
+    pub const ILLEGAL_STATE: Self = Self("illegal-state");
+    pub const INVALID_FIELD: Self = Self("invalid-field");
+    pub const MESSAGE_SIZE_EXCEEDED: Self = Self("link:message-size-exceeded");
+    pub const NOT_IMPLEMENTED: Self = Self("not-implemented");
+    pub const RESOURCE_LIMIT_EXCEEDED: Self = Self("resource-limit-exceeded");
+    pub const TRANSFER_LIMIT_EXCEEDED: Self = Self("link:transfer-limit-exceeded");
+    pub const UNATTACHED_HANDLE: Self = Self("session:unattached-handle");
+
+    /// A condition that only one dialect uses.
+    pub const fn new(name: &'static str) -> Self {
+        Self(name)
+    }
+
+    pub fn because(self, description: impl Into<String>) -> Error {
+        Error { condition: self, description: description.into() }
+    }
+}
+
+impl Error {
+    pub(crate) fn to_value(&self) -> Value {
+        // A description may quote a client's text, and the frame must fit the smallest limit.
+        let description = &self.description[..self.description.floor_char_boundary(400)];
+        let condition = Value::symbol(["amqp:", self.condition.0].concat());
+        Value::composite(code::ERROR, vec![condition, Value::string(description)])
+    }
+}

@@ -1,0 +1,20 @@
+//! The limits of a connection.
+
+/// The largest frame that a client may send.
+pub const FRAME_BYTES_MAX: u32 = 131_072;
+/// The smallest limit that a client may set for the server's frames.
+pub const FRAME_BYTES_MIN: u32 = 512;
+/// How deeply lists, maps, arrays and described values may be nested, except in a body that is not read.
+pub const DEPTH_MAX: usize = 32;
+/// The most values in a frame or in a section that is read.
+pub const VALUES_MAX: usize = 1 << 18;
+/// The most links of a connection.
+pub const LINKS_MAX: usize = 16_384;
+/// The most bytes in a connection's incomplete messages.
+pub const PARTIAL_BYTES_MAX: usize = 128 << 20;
+/// A client that leaves this many bytes unread and still sends frames is closed.
+pub const UNSENT_BYTES_MAX: usize = 128 << 20;
+/// The credit of a client's sender, which is renewed at half.
+pub const CREDIT: u32 = 170;
+/// The idle time-out that the server announces, in ms. It closes the socket after twice as long.
+pub const IDLE_TIMEOUT_MS: u32 = 30_000;

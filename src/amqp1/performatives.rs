@@ -1,0 +1,155 @@
+//! What the dialects read from a client's frames, and what they answer.
+
+use bytes::Bytes;
+
+use crate::error::{Condition, Error};
+use crate::types::{Fields, Value, code};
+
+/// Who a client is.
+#[derive(Debug, Clone)]
+pub struct Open {
+    pub container_id: String,
+    pub hostname: Option<String>,
+    /// A map, or null.
+    pub properties: Value,
+}
+
+/// A client's wish for a link. A dialect changes the termini and the properties to what is in effect, and accepts it with these.
+#[derive(Debug, Clone)]
+pub struct Attach {
+    /// The channel of its session.
+    pub channel: u16,
+    pub name: String,
+    /// True if the client receives.
+    pub is_receiver: bool,
+    /// True if the sender settles each message before it sends it.
+    pub is_presettled: bool,
+    pub source: Option<Terminus>,
+    pub target: Option<Terminus>,
+    /// A map, or null. The answer has none unless the dialect sets `answer_properties`.
+    pub properties: Value,
+    pub answer_properties: Value,
+}
+
+/// A source, a target or a transaction coordinator. The answer repeats its fields.
+#[derive(Debug, Clone)]
+pub struct Terminus(pub Fields);
+
+impl Terminus {
+    const ADDRESS: usize = 0;
+    const DURABLE: usize = 1;
+    const DYNAMIC: usize = 4;
+    const DISTRIBUTION_MODE: usize = 6;
+    const FILTER: usize = 7;
+    const DEFAULT_OUTCOME: usize = 8;
+
+    pub fn of(value: Value) -> Result<Option<Self>, Error> {
+        Ok(Fields::of(value)?.map(Self))
+    }
+
+    pub fn is_coordinator(&self) -> bool {
+        self.0.code == code::COORDINATOR
+    }
+
+    pub fn address(&self) -> Result<Option<&str>, Error> {
+        self.0.text(Self::ADDRESS)
+    }
+
+    pub fn set_address(&mut self, address: &str) {
+        self.0.set(Self::ADDRESS, Value::string(address));
+    }
+
+    pub fn is_durable(&self) -> bool {
+        self.0.get(Self::DURABLE).as_integer().is_some_and(|durability| durability > 0)
+    }
+
+    pub fn is_dynamic(&self) -> bool {
+        matches!(self.0.get(Self::DYNAMIC), Value::Bool(true))
+    }
+
+    /// True for a source whose messages stay where they are.
+    pub fn copies(&self) -> bool {
+        self.0.get(Self::DISTRIBUTION_MODE).as_str() == Some("copy")
+    }
+
+    /// A source's filters, as a map.
+    pub fn filters(&self) -> &Value {
+        self.0.get(Self::FILTER)
+    }
+
+    pub fn set_filters(&mut self, filters: Vec<(Value, Value)>) {
+        self.0.set(Self::FILTER, if filters.is_empty() { Value::Null } else { Value::Map(filters) });
+    }
+
+    /// What becomes of a source's message that is settled without an outcome.
+    pub fn default_outcome(&self) -> Result<Option<Outcome>, Error> {
+        Ok(State::of(self.0.get(Self::DEFAULT_OUTCOME).clone())?.outcome)
+    }
+
+    pub fn has_capability(&self, name: &str) -> bool {
+        let index = match self.0.code {
+            code::SOURCE => 10,
+            code::TARGET => 6,
+            _ => 0,
+        };
+        self.0.get(index).multiple().iter().any(|capability| capability.as_str() == Some(name))
+    }
+}
+
+/// How a client ends a delivery.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Outcome {
+    Accepted,
+    /// With the client's description of the error.
+    Rejected(Option<String>),
+    Released,
+    /// `annotations` is a map, or null.
+    Modified {
+        has_failed: bool,
+        is_undeliverable: bool,
+        annotations: Value,
+    },
+}
+
+/// The state that a client gives a delivery.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct State {
+    pub transaction: Option<Bytes>,
+    pub outcome: Option<Outcome>,
+}
+
+impl State {
+    pub fn of(value: Value) -> Result<Self, Error> {
+        let Some(mut fields) = Fields::of(value)? else { return Ok(Self::default()) };
+        let outcome = match fields.code {
+            code::RECEIVED => None,
+            code::ACCEPTED => Some(Outcome::Accepted),
+            code::REJECTED => {
+                let error = Fields::of(fields.take(0))?;
+                Some(Outcome::Rejected(error.and_then(|error| error.get(1).as_str().map(str::to_owned))))
+            }
+            code::RELEASED => Some(Outcome::Released),
+            code::MODIFIED => Some(Outcome::Modified {
+                has_failed: fields.flag(0)?,
+                is_undeliverable: fields.flag(1)?,
+                annotations: fields.take(2),
+            }),
+            code::TRANSACTIONAL_STATE => {
+                let transaction = Some(fields.binary(0)?.clone());
+                return Ok(Self { transaction, outcome: Self::of(fields.take(1))?.outcome });
+            }
+            other => return Err(Condition::DECODE_ERROR.because(format!("{other:#x} is no delivery state"))),
+        };
+        Ok(Self { transaction: None, outcome })
+    }
+}
+
+/// The state for a client's message that was taken.
+pub fn accepted() -> Value {
+    Value::composite(code::ACCEPTED, Vec::new())
+}
+
+/// The state for a client's message that was refused.
+pub fn rejected(error: Option<&Error>) -> Value {
+    Value::composite(code::REJECTED, Vec::from_iter(error.map(Error::to_value)))
+}

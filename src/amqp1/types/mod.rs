@@ -1,0 +1,11 @@
+//! AMQP's type system (part 1 of the specification).
+
+pub mod code;
+mod fields;
+mod read;
+mod value;
+mod write;
+
+pub use fields::Fields;
+pub use read::Reader;
+pub use value::Value;
