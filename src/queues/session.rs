@@ -13,7 +13,9 @@ use crate::search::Search;
 use crate::stats::{Meter, SessionMode, Tuning};
 use crate::store::Mark;
 use crate::stream_filter::StreamFilter;
-use crate::{Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageId, Name, SessionId};
+use crate::{
+    Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageFilter, MessageId, Name, SessionId,
+};
 
 /// The beginning of the tags of the page's consumers, which match what they get with the trace.
 const PAGE_TAG: &str = "tabmq-page.";
@@ -57,6 +59,7 @@ pub(crate) struct Consumer {
     /// Of a stream: the records that were asked for and have not come.
     pub credit: u32,
     pub stream_filter: Option<StreamFilter>,
+    pub filter: Option<Arc<dyn MessageFilter>>,
 }
 
 impl Consumer {
@@ -65,6 +68,7 @@ impl Consumer {
             kind: ConsumerKind::Plain,
             search: Search::default(),
             stream_filter: StreamFilter::of(&spec.arguments),
+            filter: None,
             session,
             queue,
             spec,
@@ -164,8 +168,9 @@ pub(crate) struct Session {
     /// Those of `held` that count towards `prefetch`.
     pub limited: u32,
     pub prefetch: u32,
-    /// Of a session with subscribers: the deliveries that it may still get.
+    /// Of a link, or a session with subscribers: the deliveries that it may still get.
     pub credit: Option<i64>,
+    pub is_link: bool,
     /// True for `tabmq/jobs`: its acks have no deadline, and its redeliveries are counted in the journal.
     pub runs_jobs: bool,
     /// True while its worker is silent. It gets no jobs then, because its tab may be paused.
@@ -212,6 +217,7 @@ impl Session {
             limited: 0,
             prefetch: 0,
             credit: None,
+            is_link: false,
             runs_jobs: false,
             is_silent: false,
             progress: BTreeMap::new(),
@@ -266,11 +272,19 @@ impl Session {
             || self.credit.is_some_and(|credit| credit + spare <= 0)
     }
 
+    /// True if it goes by credit for JMS.
+    pub fn has_subscribers(&self) -> bool {
+        self.credit.is_some() && !self.is_link
+    }
+
     /// Pays for the last output, which is a delivery.
     pub fn use_credit(&mut self, is_first_of_group: bool) {
         self.credit = self.credit.map(|credit| credit - 1);
-        if let Some(Pending::Delivery(outgoing)) = self.outputs.back_mut() {
-            outgoing.is_first_of_group = is_first_of_group && self.credit.is_some();
+        if is_first_of_group
+            && self.has_subscribers()
+            && let Some(Pending::Delivery(outgoing)) = self.outputs.back_mut()
+        {
+            outgoing.is_first_of_group = true;
         }
     }
 

@@ -162,7 +162,7 @@ impl Queues {
                 && let Some(session) = self.sessions.get_mut(&consumer.session)
             {
                 let needs_ack = !consumer.spec.no_ack;
-                let is_limited = needs_ack && queue.settings.kind == QueueType::Classic;
+                let is_limited = session.is_link || needs_ack && queue.settings.kind == QueueType::Classic;
                 if !session.is_writable || is_limited && session.is_full() {
                     session.passed_over.insert((consumer.served_at, next));
                 } else if !consumer.is_full() {
@@ -174,6 +174,7 @@ impl Queues {
                     turns.get_mut().rotate_left(1);
                     consumer.unacked += u32::from(needs_ack);
                     consumer.served_at = self.agenda.dispatched + 1;
+                    session.use_credit(false);
                     let session = consumer.session;
                     self.deliver(id, entry, session, Some(next), needs_ack);
                     return true;
@@ -206,7 +207,7 @@ impl Queues {
         self.agenda.delivered_at = self.now;
         self.agenda.dispatched += 1;
         let timeout = queue.settings.consumer_timeout.unwrap_or(self.limits.consumer_timeout);
-        let deadline = if needs_ack && session.credit.is_none() && !session.runs_jobs {
+        let deadline = if needs_ack && !session.has_subscribers() && !session.runs_jobs {
             self.now + timeout
         } else {
             NEVER
@@ -224,7 +225,7 @@ impl Queues {
         });
         self.agenda.advance_timer(Timer::Session(to), &mut session.timer, deadline);
         let outgoing = outgoing(&mut self.store, queue, &entry, queue.ready.len());
-        let mut outgoing = if session.credit.is_some() { outgoing.for_subscriber(&entry) } else { outgoing };
+        let mut outgoing = if session.has_subscribers() { outgoing.for_subscriber(&entry) } else { outgoing };
         if self.store.is_disk_full() {
             outgoing.mark = outgoing.mark.min(self.store.first_mark_of(&entry));
             queue.next_job = queue.next_job.and(Some(message.0 + 1));

@@ -17,6 +17,7 @@ pub(crate) mod jms;
 pub(crate) mod job_list;
 pub(crate) mod jobs;
 mod journal;
+mod links;
 mod load;
 mod operator;
 mod outputs;

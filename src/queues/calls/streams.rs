@@ -398,7 +398,12 @@ impl Queues {
             return;
         };
         consumer.credit = consumer.credit.saturating_sub(1);
-        if consumer.stream_filter.as_ref().is_some_and(|filter| !filter.matches(message)) {
+        if consumer.stream_filter.as_ref().is_some_and(|filter| !filter.matches(message))
+            || consumer
+                .filter
+                .as_ref()
+                .is_some_and(|it| !it.matches(message, self.skew.date(self.now), &mut 0))
+        {
             return self.ask_stream(id);
         }
         consumer.unacked += 1;

@@ -1,0 +1,52 @@
+//! What a link of AMQP 1.0 needs beyond the calls of a channel. The calls are in `calls/links.rs`.
+
+use std::fmt::Debug;
+use std::sync::Arc;
+
+use tabmq_base::time::Instant;
+
+use crate::{ConsumerId, DeliveryId, Message, SessionId, Table};
+
+/// In the `extra_headers` of a link's delivery, how many earlier ones have failed, as an `I64`. Absent if none has.
+pub const FAILURES: &str = "x-tabmq-failures";
+
+/// Which messages a stream's consumer wants.
+pub trait MessageFilter: Debug + Send + Sync {
+    /// `now` is a date. Adds its work to `steps`.
+    fn matches(&self, message: &Message, now: Instant, steps: &mut u64) -> bool;
+}
+
+/// For a session with one consumer that goes by credit. It is a trait so that the released types get no new methods.
+///
+/// End such a session with `detach` if its client has detached the link, or has ended or closed what contains it. `close_session` and
+/// `disconnect` mean that the client is lost, which in a quorum queue counts as a failure of each delivery that it holds.
+///
+/// For direct reply-to, `consume` the queue `amq.rabbitmq.reply-to` with `no_ack`. `queue_of` then gives the name to which any
+/// session publishes replies, through the default exchange. A passive declaration of that name tells whether it still exists.
+pub trait Links {
+    /// Exactly so many more `Output::Delivery` may come out, counting those that wait. The excess goes back as if it was never sent.
+    /// Settling returns no credit.
+    ///
+    /// The first call must precede `consume`. The consumer of a stream then needs no prefetch, and may have `no_ack`.
+    fn set_credit(&mut self, session: SessionId, credit: u32);
+
+    /// Asks for one `Output::Barrier`, after all that is available within the credit. The rest of the credit is then used up.
+    fn drain(&mut self, session: SessionId);
+
+    /// Settles deliveries by requeueing them, or with `is_undeliverable` by rejecting them. Only a quorum queue counts a failure, and
+    /// keeps the annotations, which become headers of its later deliveries and of its dead letter.
+    fn modify(
+        &mut self,
+        session: SessionId,
+        deliveries: &[DeliveryId],
+        has_failed: bool,
+        is_undeliverable: bool,
+        annotations: Table,
+    );
+
+    /// Gives a stream's consumer only the messages that match. Call it before `start`.
+    fn set_filter(&mut self, consumer: ConsumerId, filter: Arc<dyn MessageFilter>);
+
+    /// As `close_session`, but no delivery has failed.
+    fn detach(&mut self, session: SessionId);
+}
