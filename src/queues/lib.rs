@@ -55,6 +55,7 @@ pub use calls::jms::separation::JmsSeparation;
 pub use calls::job_list::JobRow;
 pub use calls::jobs::{Commit, JobQueue, NewJob};
 pub use calls::separation::Separation;
+pub use calls::termini::Termini;
 pub use error::{Error, ErrorKind};
 pub use event::{DeathReason, DropReason, Event};
 pub use exchange_types::EXCHANGE_TYPES;

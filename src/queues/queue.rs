@@ -16,6 +16,7 @@ use crate::settings::{Overflow, QueueType, Resource};
 use crate::stats::Meter;
 use crate::{
     ConnectionId, ConsumerId, Counters, DeathReason, MessageId, Name, QueueSettings, QueueSpec, ReaderId,
+    SessionId,
 };
 
 /// What a queue is for.
@@ -136,6 +137,8 @@ pub(crate) struct Queue {
     pub dead: DeadLetters,
     /// The dead letters that wait for room here: the bytes of each body, and the queue that holds it.
     pub awaited_by: BTreeSet<(u32, QueueId)>,
+    /// The sessions that are told of its deletion. Some may have closed.
+    pub watchers: Vec<SessionId>,
 
     /// Oldest first.
     pub consumers: BTreeSet<ConsumerId>,
@@ -185,6 +188,7 @@ impl Queue {
             leaving: VecDeque::new(),
             dead: DeadLetters::default(),
             awaited_by: BTreeSet::new(),
+            watchers: Vec::new(),
 
             consumers: BTreeSet::new(),
             turns: BTreeMap::new(),

@@ -39,7 +39,7 @@ impl Queues {
                 .ok_or_else(missing);
         }
         let id = match spec {
-            Some(spec) => self.ensure_queue(session, &name, spec)?,
+            Some(spec) => self.ensure_queue(session, &name, "amq.gen-", spec)?,
             None => {
                 let queue = self.lookup(&client.vhost, &name).ok_or_else(missing)?;
                 check_owner(queue, session)?;
@@ -108,10 +108,12 @@ impl Queues {
         Ok(ready)
     }
 
-    fn ensure_queue(
+    /// Without a name, the queue gets a generated one with this prefix.
+    pub(super) fn ensure_queue(
         &mut self,
         session: SessionId,
         name: &str,
+        prefix: &str,
         mut spec: QueueSpec,
     ) -> Result<QueueId, Error> {
         let (client, vhost) = self.caller(session)?;
@@ -131,7 +133,7 @@ impl Queues {
                     kind.as_str()
                 ));
             }
-            self.generate_name("amq.gen-")
+            self.generate_name(prefix)
         } else {
             check_new_name("queue", name)?;
             name.into()
@@ -255,6 +257,7 @@ impl Queues {
             connection.exclusive_queues.remove(&id);
         }
         self.notify_queue(&queue, Notice::Removed);
+        self.tell_of_deletion(&queue.watchers);
         queue.selection.reads.iter().for_each(|message| self.store.end_lease(*message));
         for id in queue.consumers.iter().chain(&queue.selection.browsers) {
             if let Some(consumer) = self.consumers.remove(id)

@@ -30,6 +30,7 @@ mod shovel_transfer;
 mod shovels;
 mod stats;
 mod streams;
+pub(crate) mod termini;
 mod time;
 mod traffic;
 mod views;

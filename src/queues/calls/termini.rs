@@ -1,0 +1,51 @@
+//! The queues at which the links of AMQP 1.0 begin and end.
+
+use crate::{DeliveryId, Error, ErrorKind, Name, QueueSpec, Queues, SessionId};
+
+/// For a session that stands for one link. It is a trait so that the released types get no new methods.
+pub trait Termini {
+    /// Declares an exclusive queue with a generated name.
+    fn declare_dynamic(&mut self, session: SessionId) -> Result<Name, Error>;
+
+    /// When this queue is deleted, the session gets `Output::Failed` with `NotFound`. Its number must not be used again.
+    fn watch_queue(&mut self, session: SessionId, queue: &str);
+
+    /// The deliveries that a session has not settled, oldest first.
+    fn unsettled(&self, session: SessionId) -> Vec<DeliveryId>;
+
+    /// The host's `max_message_size`, in bytes.
+    fn message_bytes_max(&self) -> usize;
+}
+
+impl Termini for Queues {
+    fn declare_dynamic(&mut self, session: SessionId) -> Result<Name, Error> {
+        let spec = QueueSpec { exclusive: true, ..QueueSpec::default() };
+        let id = self.ensure_queue(session, "", "amq.dyn-", spec)?;
+        self.run();
+        Ok(self.queues[&id].name.clone())
+    }
+
+    fn watch_queue(&mut self, session: SessionId, queue: &str) {
+        let id = self.sessions.get(&session).and_then(|it| Some(self.lookup(&it.client.vhost, queue)?.id));
+        if let Some(queue) = id.and_then(|id| self.queues.get_mut(&id)) {
+            queue.watchers.retain(|other| self.sessions.contains_key(other));
+            queue.watchers.push(session);
+        }
+    }
+
+    fn unsettled(&self, session: SessionId) -> Vec<DeliveryId> {
+        self.sessions.get(&session).map_or(Vec::new(), |it| it.held.iter().map(|held| held.id).collect())
+    }
+
+    fn message_bytes_max(&self) -> usize {
+        self.limits.body_bytes
+    }
+}
+
+impl Queues {
+    pub(super) fn tell_of_deletion(&mut self, watchers: &[SessionId]) {
+        for session in watchers {
+            self.fail(*session, ErrorKind::NotFound.because("the queue was deleted"));
+        }
+    }
+}
