@@ -24,6 +24,8 @@ pub struct Attach {
     pub is_receiver: bool,
     /// True if the sender settles each message before it sends it.
     pub is_presettled: bool,
+    /// The settle modes of the sender and of the receiver.
+    pub modes: [Value; 2],
     pub source: Option<Terminus>,
     pub target: Option<Terminus>,
     /// A map, or null. The answer has none unless the dialect sets `answer_properties`.

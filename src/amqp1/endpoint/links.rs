@@ -41,6 +41,21 @@ impl Endpoint {
         self.stop(id);
     }
 
+    /// Ends the session of this link. Each of its links gets its `Request::Detach`.
+    pub fn end_session(&mut self, id: LinkId, error: &Error, socket: &mut Socket) {
+        if let Some(channel) = self.links.get(&id).map(|link| link.channel)
+            && self.end(channel).is_ok()
+        {
+            self.ending.push(channel);
+            write(socket, channel, code::END, vec![error.to_value()]);
+        }
+    }
+
+    /// False once the link's session has ended, or both sides have detached it.
+    pub fn has_link(&self, id: LinkId) -> bool {
+        self.links.contains_key(&id)
+    }
+
     /// Ends a link because of its client's mistake.
     pub(super) fn fail(&mut self, link: LinkId, error: &Error, socket: &mut Socket) {
         self.detach(link, Some(error), socket);
@@ -103,6 +118,7 @@ impl Endpoint {
             name: fields.text(0)?.unwrap_or_default().to_owned(),
             is_receiver: fields.flag(2)?,
             is_presettled: fields.number(3)? == Some(SETTLED),
+            modes: [fields.take(3), fields.take(4)],
             source: Terminus::of(fields.take(5))?,
             target: Terminus::of(fields.take(6))?,
             properties: fields.take(13),
@@ -113,7 +129,6 @@ impl Endpoint {
             handle,
             name: attach.name.clone(),
             is_outgoing: attach.is_receiver,
-            modes: [fields.take(3), fields.take(4)],
             delivery_count: if attach.is_receiver { 0 } else { fields.number(9)?.unwrap_or(0) },
             message_bytes_max: fields.get(10).as_integer().unwrap_or(0) as u64,
             ..Link::default()
@@ -179,18 +194,18 @@ fn write_attach(link: &mut Link, attach: Option<Attach>, message_bytes_max: usiz
     fields[0] = Value::String(std::mem::take(&mut link.name).into());
     fields[1] = Value::Uint(link.handle);
     fields[2] = Value::Bool(!link.is_outgoing);
-    [fields[3], fields[4]] = std::mem::take(&mut link.modes);
+    if let Some(Attach { modes, source, target, answer_properties, .. }) = attach {
+        [fields[3], fields[4]] = modes;
+        [fields[5], fields[6]] =
+            [source, target].map(|it| it.map(|it| it.0.into_value()).unwrap_or_default());
+        fields[13] = answer_properties;
+    }
     if link.is_outgoing {
         fields[9] = Value::Uint(link.delivery_count);
     } else {
         // The server settles first, whatever the client wishes.
         fields[4] = Value::Ubyte(0);
         fields[10] = Value::Ulong(message_bytes_max as u64);
-    }
-    if let Some(Attach { source, target, answer_properties, .. }) = attach {
-        [fields[5], fields[6]] =
-            [source, target].map(|it| it.map(|it| it.0.into_value()).unwrap_or_default());
-        fields[13] = answer_properties;
     }
     write(socket, link.channel, code::ATTACH, fields);
     link.is_attached = true;

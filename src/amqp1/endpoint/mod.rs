@@ -82,6 +82,8 @@ pub struct Endpoint {
     /// The client's limit.
     frame_bytes_max: u32,
     sessions: SortedMap<u16, Session>,
+    /// The channels whose sessions the server has ended, until the client's end.
+    ending: Vec<u16>,
     links: SortedMap<LinkId, Link>,
     last_link: LinkId,
     /// The bytes of incomplete messages.
@@ -98,6 +100,7 @@ impl Endpoint {
             phase: Phase::SaslHeader,
             frame_bytes_max: FRAME_BYTES_MIN,
             sessions: SortedMap::new(),
+            ending: Vec::new(),
             links: SortedMap::new(),
             last_link: 0,
             partial_bytes: 0,
@@ -149,6 +152,10 @@ impl Endpoint {
 
     fn handle(&mut self, now: Instant, frame: Frame, socket: &mut Socket) -> Result<(), Error> {
         let Frame { channel, performative: fields, payload } = frame;
+        if fields.code != code::CLOSE && self.ending.contains(&channel) {
+            self.ending.retain(|other| *other != channel || fields.code != code::END);
+            return Ok(());
+        }
         match (self.phase, fields.code) {
             (Phase::Login, code::SASL_INIT) => self.read_login(now, &fields, socket),
             (Phase::Opening, code::OPEN) => self.read_open(fields, socket)?,

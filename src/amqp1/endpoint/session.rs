@@ -45,8 +45,6 @@ pub struct Link {
     pub name: String,
     /// True if the server sends.
     pub is_outgoing: bool,
-    /// The client's two settle modes.
-    pub modes: [Value; 2],
     /// True once the server has sent its attach, and its detach.
     pub is_attached: bool,
     pub is_detached: bool,
