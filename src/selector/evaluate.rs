@@ -47,6 +47,8 @@ impl<'a> Evaluation<'a, '_> {
                 self.steps += list.len();
                 Some(list.iter().any(|item| *item == text))
             }
+            // Only SQL has it, which is evaluated in its own module.
+            Expression::Among(..) => None,
             Expression::Not(inner) => self.truth(inner).map(|is| !is),
             Expression::And(parts) => decide(false, parts.iter().map(|part| self.truth(part))),
             Expression::Or(parts) => decide(true, parts.iter().map(|part| self.truth(part))),
@@ -63,7 +65,7 @@ impl<'a> Evaluation<'a, '_> {
         is_known.then(|| left.compare(&right, self.converts).is_some_and(relation))
     }
 
-    fn value(&mut self, expression: &'a Expression) -> Operand<'a> {
+    pub fn value(&mut self, expression: &'a Expression) -> Operand<'a> {
         let value = match expression {
             Expression::Literal(Operand::Text(text)) => Operand::Text((**text).into()),
             Expression::Literal(value) => value.clone(),
@@ -86,7 +88,7 @@ impl<'a> Evaluation<'a, '_> {
 }
 
 /// `OR` if `decisive` is true, and else `AND`.
-fn decide(decisive: bool, parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
+pub(crate) fn decide(decisive: bool, parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
     let mut result = Some(!decisive);
     for part in parts {
         if part == Some(decisive) {

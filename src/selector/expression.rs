@@ -25,6 +25,8 @@ pub(crate) enum Expression {
     },
     Like(Box<Self>, Pattern),
     In(String, Vec<String>),
+    /// The `IN` of SQL.
+    Among(Box<Self>, Vec<Self>),
     Not(Box<Self>),
     And(Vec<Self>),
     Or(Vec<Self>),

@@ -1,4 +1,5 @@
-//! JMS message selectors, with the grammar and the conversions of ActiveMQ Classic.
+//! JMS message selectors, with the grammar and the conversions of ActiveMQ Classic. `sql` is a second dialect, for
+//! the filters of AMQP 1.0.
 //!
 //! Where ActiveMQ throws an exception for a message, as for `n * 2` with a string, the value is unknown here.
 
@@ -10,6 +11,7 @@ mod expression;
 mod like;
 mod operand;
 mod parser;
+pub mod sql;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -50,7 +52,8 @@ impl Selector {
         if source.trim_ascii().is_empty() {
             return Ok(None);
         }
-        let condition = parser::parse(source)?;
+        let condition =
+            parser::parse(source, tokens::split(source, tokens::skip_blanks, tokens::next)?, None)?;
         Ok(Some(Self { text: text.to_owned(), converts: source.len() < text.len(), condition }))
     }
 

@@ -15,11 +15,12 @@ enum Piece {
 pub(crate) struct Pattern(Vec<Piece>);
 
 impl Pattern {
-    /// Before anything but `_`, `%` and itself, the escape is an ordinary character.
-    pub fn new(text: &str, escape: Option<char>) -> Self {
+    /// Without `escapes_all`, the escape is an ordinary character before anything but `_`, `%` and itself.
+    pub fn new(text: &str, escape: Option<char>, escapes_all: bool) -> Self {
         let (mut pieces, mut chars) = (Vec::new(), text.chars().peekable());
         while let Some(next) = chars.next() {
-            let escaped = chars.next_if(|after| Some(next) == escape && ['_', '%', next].contains(after));
+            let escaped = chars
+                .next_if(|after| Some(next) == escape && (escapes_all || ['_', '%', next].contains(after)));
             pieces.push(match (escaped, next) {
                 (Some(escaped), _) => Piece::Char(escaped),
                 (None, '_') => Piece::One,

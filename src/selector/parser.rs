@@ -8,24 +8,30 @@ use crate::like::Pattern;
 use crate::tokens::{self, Token};
 use crate::{DEPTH_MAX, Invalid, Operand};
 
-const RELATIONS: [(&str, Relation); 4] =
+pub(crate) const RELATIONS: [(&str, Relation); 4] =
     [("<", Ordering::is_lt), ("<=", Ordering::is_le), (">", Ordering::is_gt), (">=", Ordering::is_ge)];
 
 /// An expression, and the height of its tree.
 type Node = (Expression, usize);
-type Parsed = Result<Node, Invalid>;
+pub(crate) type Parsed = Result<Node, Invalid>;
+type Rule = fn(&mut Parser) -> Parsed;
 
-struct Parser<'a> {
+pub(crate) struct Parser<'a> {
     source: &'a str,
     /// The next one is the last.
     tokens: Vec<(Token, usize)>,
     depth: usize,
+    /// The rule of SQL for what `AND` joins. `None` in a selector.
+    sql: Option<Rule>,
 }
 
-pub(crate) fn parse(source: &str) -> Result<Expression, Invalid> {
-    let mut tokens = tokens::split(source)?;
+pub(crate) fn parse(
+    source: &str,
+    mut tokens: Vec<(Token, usize)>,
+    sql: Option<Rule>,
+) -> Result<Expression, Invalid> {
     tokens.reverse();
-    let mut parser = Parser { source, tokens, depth: 0 };
+    let mut parser = Parser { source, tokens, depth: 0, sql };
     let (expression, _) = parser.or()?;
     if !parser.tokens.is_empty() {
         return parser.fail("expected an operator");
@@ -39,7 +45,7 @@ impl Parser<'_> {
     }
 
     fn and(&mut self) -> Parsed {
-        self.row("AND", Self::equality, Expression::And)
+        self.row("AND", |parser| parser.sql.unwrap_or(|it| it.equality())(parser), Expression::And)
     }
 
     fn row(
@@ -117,13 +123,15 @@ impl Parser<'_> {
         self.ordered(bound.0)
     }
 
-    fn pattern(&mut self) -> Result<Pattern, Invalid> {
+    pub fn pattern(&mut self) -> Result<Pattern, Invalid> {
         let text = self.string()?;
         if !self.take("ESCAPE") {
-            return Ok(Pattern::new(&text, None));
+            return Ok(Pattern::new(&text, None, false));
         }
         match self.string()? {
-            escape if escape.chars().count() == 1 => Ok(Pattern::new(&text, escape.chars().next())),
+            escape if escape.chars().count() == 1 => {
+                Ok(Pattern::new(&text, escape.chars().next(), self.sql.is_some()))
+            }
             _ => self.fail("ESCAPE needs one character"),
         }
     }
@@ -137,7 +145,7 @@ impl Parser<'_> {
         self.expect(")").map(|()| list)
     }
 
-    fn sum(&mut self) -> Parsed {
+    pub fn sum(&mut self) -> Parsed {
         self.arithmetic(&["+", "-"], Self::product)
     }
 
@@ -164,7 +172,7 @@ impl Parser<'_> {
             self.unary()
         } else if self.take("-") {
             self.negative()
-        } else if self.take("NOT") {
+        } else if self.sql.is_none() && self.take("NOT") {
             let (inner, height) = self.unary()?;
             self.node(Expression::Not(Box::new(self.condition(inner)?)), height)
         } else if self.take("(") {
@@ -189,11 +197,16 @@ impl Parser<'_> {
         let leaf = match self.tokens.last().map(|(token, _)| token) {
             Some(Token::Name(name)) => Expression::Field(name.clone()),
             Some(Token::Text(text)) => Expression::Literal(Operand::Text(text.clone().into())),
-            Some(Token::Number(number)) => Expression::Literal(number.clone()),
+            Some(Token::Literal(number)) => Expression::Literal(number.clone()),
             Some(Token::LongLimit) => Expression::Literal(Operand::Double(-(i64::MIN as f64))),
             Some(Token::Symbol("TRUE")) => Expression::Literal(Operand::Bool(true)),
             Some(Token::Symbol("FALSE")) => Expression::Literal(Operand::Bool(false)),
-            Some(Token::Symbol("NULL")) => Expression::Literal(Operand::Null),
+            Some(Token::Symbol("NULL")) if self.sql.is_none() => Expression::Literal(Operand::Null),
+            Some(Token::Symbol("UTC")) => {
+                self.tokens.pop();
+                self.expect("(")?;
+                return self.expect(")").map(|()| Expression::Field("UTC".into()));
+            }
             Some(Token::Symbol("XPATH" | "XQUERY")) => {
                 return self.fail("XPath and XQuery are not supported");
             }
@@ -220,15 +233,15 @@ impl Parser<'_> {
         matches!(self.tokens.last(), Some((Token::Symbol(next), _)) if *next == symbol)
     }
 
-    fn take(&mut self, symbol: &str) -> bool {
+    pub fn take(&mut self, symbol: &str) -> bool {
         self.sees(symbol) && self.tokens.pop().is_some()
     }
 
-    fn expect(&mut self, symbol: &str) -> Result<(), Invalid> {
+    pub fn expect(&mut self, symbol: &str) -> Result<(), Invalid> {
         if self.take(symbol) { Ok(()) } else { self.fail(&format!("expected {symbol}")) }
     }
 
-    fn fail<T>(&self, why: &str) -> Result<T, Invalid> {
+    pub fn fail<T>(&self, why: &str) -> Result<T, Invalid> {
         Err(tokens::invalid(self.source, self.tokens.last().map_or(self.source.len(), |(_, at)| *at), why))
     }
 
@@ -237,12 +250,12 @@ impl Parser<'_> {
     }
 
     /// `below`: the height of its highest operand.
-    fn node(&self, expression: Expression, below: usize) -> Parsed {
+    pub fn node(&self, expression: Expression, below: usize) -> Parsed {
         if below < DEPTH_MAX { Ok((expression, below + 1)) } else { self.too_deep() }
     }
 
     fn condition(&self, expression: Expression) -> Result<Expression, Invalid> {
-        if expression.is_condition() || matches!(expression, Expression::Field(_)) {
+        if self.sql.is_some() || expression.is_condition() || matches!(expression, Expression::Field(_)) {
             return Ok(expression);
         }
         self.fail("expected a condition")
@@ -267,6 +280,6 @@ impl Parser<'_> {
     }
 }
 
-fn negated_if(is_negated: bool, expression: Expression) -> Expression {
+pub(crate) fn negated_if(is_negated: bool, expression: Expression) -> Expression {
     if is_negated { Expression::Not(Box::new(expression)) } else { expression }
 }

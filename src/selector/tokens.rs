@@ -13,13 +13,18 @@ pub(crate) enum Token {
     Symbol(&'static str),
     Name(String),
     Text(String),
-    Number(Operand<'static>),
+    /// A number, or a binary of SQL.
+    Literal(Operand<'static>),
     /// 2^63, which is a long only after a minus.
     LongLimit,
 }
 
 /// The tokens, each with the index of its first byte.
-pub(crate) fn split(source: &str) -> Result<Vec<(Token, usize)>, Invalid> {
+pub(crate) fn split(
+    source: &str,
+    skip_blanks: fn(&str) -> &str,
+    next: fn(&str) -> Result<(Token, usize), &'static str>,
+) -> Result<Vec<(Token, usize)>, Invalid> {
     let (mut tokens, mut rest) = (Vec::new(), skip_blanks(source));
     while !rest.is_empty() {
         let at = source.len() - rest.len();
@@ -35,7 +40,7 @@ pub(crate) fn invalid(source: &str, at: usize, why: &str) -> Invalid {
 }
 
 /// Skips white space and whole comments.
-fn skip_blanks(mut text: &str) -> &str {
+pub(crate) fn skip_blanks(mut text: &str) -> &str {
     loop {
         text = text.trim_ascii_start();
         let line = text.strip_prefix("--").and_then(|rest| rest.split_once(['\n', '\r']));
@@ -46,46 +51,48 @@ fn skip_blanks(mut text: &str) -> &str {
     }
 }
 
-fn next(text: &str) -> Result<(Token, usize), &'static str> {
+pub(crate) fn next(text: &str) -> Result<(Token, usize), &'static str> {
     let is_letter = |byte: &u8| byte.is_ascii_alphanumeric() || b"_$".contains(byte);
     match text.as_bytes() {
-        [b'\'', ..] => string(text).ok_or("a string without an end"),
+        [b'\'', ..] => {
+            quoted(text, '\'').map(|(it, length)| (Token::Text(it), length)).ok_or("a string without an end")
+        }
         [b'0'..=b'9', ..] | [b'.', b'0'..=b'9', ..] => number(text).ok_or("a wrong number"),
         bytes @ [first, ..] if is_letter(first) => {
             let word = &text[..count(bytes, is_letter)];
             let keyword = KEYWORDS.into_iter().find(|keyword| keyword.eq_ignore_ascii_case(word));
             Ok((keyword.map_or_else(|| Token::Name(word.to_owned()), Token::Symbol), word.len()))
         }
-        _ => {
-            let sign = SIGNS.into_iter().find(|sign| text.starts_with(sign));
-            sign.map(|sign| (Token::Symbol(sign), sign.len())).ok_or(match text.as_bytes()[0] {
-                b'"' => "a string needs single quotes",
-                _ => "an unknown sign",
-            })
-        }
+        [b'"', ..] => Err("a string needs single quotes"),
+        _ => sign(text).ok_or("an unknown sign"),
     }
 }
 
-fn count(bytes: &[u8], is_wanted: impl Fn(&u8) -> bool) -> usize {
+pub(crate) fn sign(text: &str) -> Option<(Token, usize)> {
+    SIGNS.into_iter().find(|sign| text.starts_with(sign)).map(|sign| (Token::Symbol(sign), sign.len()))
+}
+
+pub(crate) fn count(bytes: &[u8], is_wanted: impl Fn(&u8) -> bool) -> usize {
     bytes.iter().take_while(|byte| is_wanted(byte)).count()
 }
 
-fn string(text: &str) -> Option<(Token, usize)> {
+/// The text from the second character to `quote`, which stands for itself if it is doubled, and the length with both ends.
+pub(crate) fn quoted(text: &str, quote: char) -> Option<(String, usize)> {
     let (mut value, mut rest) = (String::new(), &text[1..]);
     loop {
-        let (piece, after) = rest.split_once('\'')?;
+        let (piece, after) = rest.split_once(quote)?;
         value.push_str(piece);
-        let Some(more) = after.strip_prefix('\'') else {
-            return Some((Token::Text(value), text.len() - after.len()));
+        let Some(more) = after.strip_prefix(quote) else {
+            return Some((value, text.len() - after.len()));
         };
-        value.push('\'');
+        value.push(quote);
         rest = more;
     }
 }
 
 fn number(text: &str) -> Option<(Token, usize)> {
     let bytes = text.as_bytes();
-    let integer = |n: i64| Token::Number(i32::try_from(n).map_or(Operand::Long(n), Operand::Int));
+    let integer = |n: i64| Token::Literal(i32::try_from(n).map_or(Operand::Long(n), Operand::Int));
     if let [b'0', b'x' | b'X', digits @ ..] = bytes {
         let end = 2 + count(digits, u8::is_ascii_hexdigit);
         return Some((integer(i64::from_str_radix(&text[2..end], 16).ok()?), end));
@@ -99,7 +106,7 @@ fn number(text: &str) -> Option<(Token, usize)> {
         _ => {}
     }
     let digits = &text[..end];
-    let double = || Some(Token::Number(Operand::Double(digits.parse().ok()?)));
+    let double = || Some(Token::Literal(Operand::Double(digits.parse().ok()?)));
     if end > whole {
         return Some((double()?, end));
     }
