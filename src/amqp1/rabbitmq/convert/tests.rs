@@ -1,0 +1,1 @@
+//! Conversions, with fe2o3-amqp-types as the client.

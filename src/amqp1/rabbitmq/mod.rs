@@ -1,0 +1,4 @@
+//! RabbitMQ's dialect.
+
+mod convert;
+mod filters;
