@@ -1,5 +1,6 @@
 //! The records of the journal: a stored format, version 1. A position, an entry that JMS concerns, a binding of a
 //! consistent-hash exchange and a policy with the rules of 0.3.0 have version 2, and `format` has version 3.
+//! An entry has version 3 if a client of AMQP 1.0 has failed its delivery or modified its annotations.
 //! A queue has version 2, with the same fields, if it is a stream whose topic could have its name but is `amq.stream.…`.
 //!
 //! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
@@ -33,7 +34,8 @@
 //!                                                      4 was rejected, 8 is beyond its delivery limit, 16 is of JMS),
 //!                                                      u8 priority level, u32 bytes of the body,
 //!                                                      u32 returns, u64 expiry or due time (ms since 1970; all ones: none),
-//!                                                      u64 group (not in version 1)
+//!                                                      u64 group (not in version 1),
+//!                                                      u32 failures and, if it has any, table annotations (only in version 3)
 //! ```
 //!
 //! Kinds 1 to 10 are definitions. Each needs only those of lower kinds, so they are applied in the order of their keys. A record
@@ -56,6 +58,7 @@ use crate::{Name, Table, Value};
 pub const VERSION: u8 = 1;
 pub const POSITION_VERSION: u8 = 2;
 pub const JMS_ENTRY_VERSION: u8 = 2;
+pub const AMENDED_ENTRY_VERSION: u8 = 3;
 pub const RANKED_BINDING_VERSION: u8 = 2;
 pub const OLD_RULES_POLICY_VERSION: u8 = 2;
 pub const SEPARATE_STREAM_VERSION: u8 = 2;

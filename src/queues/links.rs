@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tabmq_base::time::Instant;
 
-use crate::{ConsumerId, DeliveryId, Message, SessionId, Table};
+use crate::{ConsumerId, DeliveryId, Message, ReaderId, SessionId, Table};
 
 /// In the `extra_headers` of a link's delivery, how many earlier ones have failed, as an `I64`. Absent if none has.
 pub const FAILURES: &str = "x-tabmq-failures";
@@ -18,8 +18,8 @@ pub trait MessageFilter: Debug + Send + Sync {
 
 /// For a session with one consumer that goes by credit. It is a trait so that the released types get no new methods.
 ///
-/// End such a session with `detach` if its client has detached the link, or has ended or closed what contains it. `close_session` and
-/// `disconnect` mean that the client is lost, which in a quorum queue counts as a failure of each delivery that it holds.
+/// End such a session with `detach` if its client has detached the link. In a quorum queue, `close_session` and `disconnect` count a
+/// failure for each delivery that it holds, as RabbitMQ does when a session or a connection ends in any way.
 ///
 /// For direct reply-to, `consume` the queue `amq.rabbitmq.reply-to` with `no_ack`. `queue_of` then gives the name to which any
 /// session publishes replies, through the default exchange. A passive declaration of that name tells whether it still exists.
@@ -30,11 +30,13 @@ pub trait Links {
     /// The first call must precede `consume`. The consumer of a stream then needs no prefetch, and may have `no_ack`.
     fn set_credit(&mut self, session: SessionId, credit: u32);
 
-    /// Asks for one `Output::Barrier`, after all that is available within the credit. The rest of the credit is then used up.
+    /// Asks for one `Output::Barrier`, after all that is available within the credit. The credit stays, so call `set_credit` then.
+    /// Other barriers may overtake it.
     fn drain(&mut self, session: SessionId);
 
     /// Settles deliveries by requeueing them, or with `is_undeliverable` by rejecting them. Only a quorum queue counts a failure, and
-    /// keeps the annotations, which become headers of its later deliveries and of its dead letter.
+    /// keeps the annotations that begin with `x-`, which become headers of its later deliveries and of its dead letter. Annotations
+    /// beyond the limits give a warning. The outcome `rejected` has failed and is undeliverable.
     fn modify(
         &mut self,
         session: SessionId,
@@ -49,4 +51,7 @@ pub trait Links {
 
     /// As `close_session`, but no delivery has failed.
     fn detach(&mut self, session: SessionId);
+
+    /// For the server: a reader has given all that its topic had at so many more of the `TopicRequest::Credit` for 0 records.
+    fn caught_up(&mut self, reader: ReaderId, requests: u32);
 }

@@ -121,7 +121,7 @@ pub enum TopicRequest {
     /// Begin to read all partitions: those that `positions` gives at these offsets, the others at `from`. When these offsets are
     /// known, call `topic_done` with the reader's number.
     Open { reader: ReaderId, topic: Name, from: StreamOffset },
-    /// The reader takes this many more records through `topic_record`.
+    /// The reader takes this many more records through `topic_record`. With 0, call `Links::caught_up` when it has given all that is there.
     Credit { reader: ReaderId, records: u32 },
     /// The reader has ended.
     Close(ReaderId),

@@ -59,7 +59,6 @@ pub(crate) struct Consumer {
     /// Of a stream: the records that were asked for and have not come.
     pub credit: u32,
     pub stream_filter: Option<StreamFilter>,
-    pub filter: Option<Arc<dyn MessageFilter>>,
 }
 
 impl Consumer {
@@ -68,7 +67,6 @@ impl Consumer {
             kind: ConsumerKind::Plain,
             search: Search::default(),
             stream_filter: StreamFilter::of(&spec.arguments),
-            filter: None,
             session,
             queue,
             spec,
@@ -122,6 +120,7 @@ pub(crate) struct Outgoing {
     pub id: Option<DeliveryId>,
     pub needs_ack: bool,
     pub consumer: Option<ConsumerId>,
+    pub queue: QueueId,
     pub message_id: MessageId,
     /// `None`: it is leased.
     pub message: Option<Arc<Message>>,
@@ -156,6 +155,20 @@ pub(crate) enum Pending {
     Failed(Error),
 }
 
+/// What only a session that goes by a link's credit has.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Link {
+    /// The drains that have no barrier yet.
+    pub drains: u32,
+    /// The drains for which the reader of its stream has not caught up.
+    pub unanswered: u32,
+    /// Those of its stream that wait for credit or for the filter. A reader's credit can't be taken back.
+    pub records: VecDeque<Outgoing>,
+    pub filter: Option<Arc<dyn MessageFilter>>,
+    /// True while the filter waits for the clock to move.
+    pub is_paused: bool,
+}
+
 #[derive(Debug, Clone)]
 pub(crate) struct Session {
     /// Tells it from an earlier session with the same number.
@@ -170,7 +183,7 @@ pub(crate) struct Session {
     pub prefetch: u32,
     /// Of a link, or a session with subscribers: the deliveries that it may still get.
     pub credit: Option<i64>,
-    pub is_link: bool,
+    pub link: Option<Box<Link>>,
     /// True for `tabmq/jobs`: its acks have no deadline, and its redeliveries are counted in the journal.
     pub runs_jobs: bool,
     /// True while its worker is silent. It gets no jobs then, because its tab may be paused.
@@ -217,7 +230,7 @@ impl Session {
             limited: 0,
             prefetch: 0,
             credit: None,
-            is_link: false,
+            link: None,
             runs_jobs: false,
             is_silent: false,
             progress: BTreeMap::new(),
@@ -274,7 +287,7 @@ impl Session {
 
     /// True if it goes by credit for JMS.
     pub fn has_subscribers(&self) -> bool {
-        self.credit.is_some() && !self.is_link
+        self.credit.is_some() && self.link.is_none()
     }
 
     /// Pays for the last output, which is a delivery.

@@ -128,6 +128,8 @@ pub(crate) struct Agenda {
     /// Those that wait for a commit, a read or a topic.
     pub waiting_queues: BTreeSet<QueueId>,
     pub waiting_sessions: SortedSet<SessionId>,
+    /// Links whose drain has not ended.
+    pub draining: SortedSet<SessionId>,
     /// Queues whose dead letters are routed again when the topology changes.
     pub holding_dead_letters: BTreeSet<QueueId>,
     /// Outputs of no session.

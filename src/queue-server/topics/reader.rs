@@ -9,7 +9,7 @@ use tabmq_base::types::{TopicName, Uuid};
 use tabmq_client::net::TopicMeta;
 use tabmq_client::{EARLIEST, LATEST};
 use tabmq_protocol::records::{Record, decode_records};
-use tabmq_queues::{Queues, ReaderId, StreamOffset};
+use tabmq_queues::{Links, Queues, ReaderId, StreamOffset};
 
 use super::convert::to_message;
 use crate::partition::Fetched;
@@ -29,6 +29,19 @@ pub enum Position {
     At(i64),
 }
 
+/// How far a cursor must read for a drain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Goal {
+    /// Also if the rest can't be read.
+    Reached,
+    /// The request in flight is older than the drain, so its answer may lack records.
+    AfterRequest,
+    /// The next fetch tells.
+    Unknown,
+    /// The high watermark of that fetch.
+    Offset(i64),
+}
+
 /// A reader's part in one partition.
 #[derive(Debug, Clone)]
 pub struct Cursor {
@@ -40,6 +53,8 @@ pub struct Cursor {
     pub is_asking: bool,
     /// The end of the pause after a failure.
     pub not_before: Instant,
+    /// See `Goal`.
+    pub goal: Goal,
     /// The records before this offset are not given to the queues.
     given_to: i64,
     /// The offset that is not in the leader's log, and since when.
@@ -56,6 +71,7 @@ impl Cursor {
             is_at_end: false,
             is_asking: false,
             not_before: Instant::default(),
+            goal: Goal::Unknown,
             given_to,
             out_of_range: None,
             batches: VecDeque::new(),
@@ -119,6 +135,8 @@ pub struct Reader {
     /// The start in partitions that it has no cursor for yet.
     from: StreamOffset,
     credit: u64,
+    /// The drains that wait until it has caught up.
+    drains: u32,
     /// The partitions with fetched batches, which take turns.
     ready: VecDeque<i32>,
     /// The rest of the batch that is being given, and its partition.
@@ -137,6 +155,7 @@ impl Reader {
             deleted_id: None,
             from,
             credit: 0,
+            drains: 0,
             ready,
             decoded,
         }
@@ -173,12 +192,43 @@ impl Reader {
         cursor.position = Position::At(at.max(fetched.next));
         // An open transaction ends the readable records before the high watermark.
         cursor.is_at_end = fetched.next <= at || fetched.next >= fetched.high_watermark;
+        cursor.goal = match cursor.goal {
+            Goal::AfterRequest => {
+                cursor.is_at_end = false;
+                Goal::Unknown
+            }
+            _ if cursor.is_at_end => Goal::Reached,
+            Goal::Unknown => Goal::Offset(fetched.high_watermark),
+            Goal::Offset(end) if fetched.next >= end => Goal::Reached,
+            goal => goal,
+        };
         self.ready.extend((!cursor.batches.is_empty()).then_some(index));
     }
 
-    /// The queues take this many more records.
+    /// The queues take this many more records. With 0, they ask to hear when they have all that is there now.
     pub fn add_credit(&mut self, records: u32) {
         self.credit += u64::from(records);
+        if records == 0 {
+            self.drains += 1;
+            for cursor in self.cursors.values_mut() {
+                let is_fetching = cursor.is_asking && matches!(cursor.position, Position::At(_));
+                cursor.goal = if is_fetching { Goal::AfterRequest } else { Goal::Unknown };
+                // Its next fetch must not wait for new records.
+                cursor.is_at_end = false;
+            }
+        }
+    }
+
+    /// Answers the drains if it has given all, or if its topic has nothing that can be read.
+    pub fn end_drains(&mut self, id: ReaderId, is_unreadable: bool, queues: &mut Queues) {
+        let is_read = || self.topic_id.is_some() && self.cursors.values().all(|it| it.goal == Goal::Reached);
+        if self.drains > 0
+            && self.ready.is_empty()
+            && self.decoded.1.is_empty()
+            && (is_unreadable || is_read())
+        {
+            queues.caught_up(id, std::mem::take(&mut self.drains));
+        }
     }
 
     /// Gives the queues what they have credit for. True if a cursor has become free.
@@ -201,6 +251,7 @@ impl Reader {
                 }
                 Err(_) => {
                     cursor.batches.clear();
+                    cursor.goal = Goal::Reached;
                     (cursor.position, cursor.not_before) =
                         (Position::At(base_offset), now + UNREADABLE_PAUSE);
                 }
@@ -208,6 +259,7 @@ impl Reader {
             has_freed |= cursor.batches.is_empty();
             self.ready.extend((!cursor.batches.is_empty()).then_some(index));
         }
+        self.end_drains(id, false, queues);
         has_freed
     }
 }

@@ -13,7 +13,7 @@ use tabmq_protocol::messages::fetch_request::FetchTopic;
 use tabmq_protocol::{ErrorCode, Response};
 use tabmq_queues::{Queues, ReaderId, StreamOffset};
 
-use super::reader::{Cursor, Position, Reader, timestamp_of};
+use super::reader::{Cursor, Goal, Position, Reader, timestamp_of};
 use crate::partition::{Failure, Fetched, Partition, REQUEST_TIMEOUT, TOPIC_ID_VERSION, listed};
 use crate::retry::Answer;
 use crate::warnings::Warnings;
@@ -70,7 +70,7 @@ impl Readers {
     pub fn credit(&mut self, now: Instant, id: ReaderId, records: u32, queues: &mut Queues) {
         let Some(reader) = self.readers.get_mut(&id) else { return };
         reader.add_credit(records);
-        if reader.give(now, id, queues) {
+        if reader.give(now, id, queues) || records == 0 {
             self.wake(now);
         }
     }
@@ -160,6 +160,9 @@ impl Readers {
                 None => self.due_at = earliest(self.due_at, Some(until)),
             }
         }
+        let is_lasting =
+            |error: ErrorCode| error == ErrorCode::UnknownTopicOrPartition || !error.is_retriable();
+        reader.end_drains(id, meta.and_then(|meta| meta.error).is_some_and(is_lasting), queues);
         meta.is_some_and(|meta| meta.error.is_none())
     }
 
@@ -282,7 +285,7 @@ impl Readers {
                     }
                     cursor.not_before = now + FAILURE_PAUSE;
                     if *failure == Failure::Code(ErrorCode::TopicAuthorizationFailed) {
-                        cursor.not_before = now + DENIED_PAUSE;
+                        (cursor.not_before, cursor.goal) = (now + DENIED_PAUSE, Goal::Reached);
                         self.warnings.add(denied(&asked.partition.topic));
                     }
                     net.refresh(now);

@@ -216,6 +216,7 @@ impl Queues {
             self.discard(id, &letter.entry, DropReason::Lost);
             return Err(self.forget_letter(id, letter));
         };
+        let message = self.store.amendments.apply(id, letter.entry.message, message);
         letter.envelope.get_or_insert_with(|| {
             self.store.detach(&Message { body: Bytes::new(), ..(*message).clone() }).0
         });
@@ -287,6 +288,7 @@ impl Queues {
             has_one_key: has_one_key(queue, letter),
             has_room: true,
             is_jms: letter.entry.is_jms,
+            failures: self.store.amendments.failures(id, cause),
             ..Origin::default()
         };
         let vhost = queue.vhost.clone();

@@ -122,7 +122,11 @@ impl Queues {
             }
         }
         for held in session.held.drain().filter(|_| !mutated(Mutation::NoRequeueOnClose)) {
-            self.requeue(held.queue, held.message, !unsent.contains(&held.id));
+            let was_sent = !unsent.contains(&held.id);
+            if was_sent && session.link.is_some() {
+                self.count_failure(&held);
+            }
+            self.requeue(held.queue, held.message, was_sent);
         }
         for consumer in session.consumers {
             self.remove_consumer(consumer);

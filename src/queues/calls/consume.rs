@@ -208,10 +208,11 @@ impl Queues {
 
 pub(super) fn check_consumer(queue: &Queue, session: &Session, spec: &ConsumerSpec) -> Result<(), Error> {
     let resource = queue.resource();
-    if queue.topic().is_some() && spec.prefetch == 0 {
+    let needs_prefetch = queue.topic().is_some() && session.link.is_none();
+    if needs_prefetch && spec.prefetch == 0 {
         return refuse(format!("consumer prefetch count is not set for stream {resource}"));
     }
-    if queue.topic().is_some() && spec.no_ack {
+    if needs_prefetch && spec.no_ack {
         return unsupported(format!("automatic acknowledgement not supported by stream {resource}"));
     }
     if queue.settings.kind != QueueType::Classic && session.prefetch > 0 {

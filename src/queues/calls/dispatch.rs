@@ -44,6 +44,9 @@ impl Queues {
             {
                 queue.is_deferred = false;
                 self.agenda.touch(queue);
+                if queue.topic().is_some() {
+                    queue.consumers.clone().into_iter().for_each(|consumer| self.unpause(consumer));
+                }
                 self.run();
             }
         }
@@ -162,7 +165,8 @@ impl Queues {
                 && let Some(session) = self.sessions.get_mut(&consumer.session)
             {
                 let needs_ack = !consumer.spec.no_ack;
-                let is_limited = session.is_link || needs_ack && queue.settings.kind == QueueType::Classic;
+                let is_limited =
+                    session.link.is_some() || needs_ack && queue.settings.kind == QueueType::Classic;
                 if !session.is_writable || is_limited && session.is_full() {
                     session.passed_over.insert((consumer.served_at, next));
                 } else if !consumer.is_full() {
@@ -305,6 +309,7 @@ impl Queues {
             self.agenda.routed_on += 1 + leaving.entry.body_bytes as usize / ROUTED_ON_BYTES;
             match fetched {
                 Fetched::Message(message) => {
+                    let message = self.store.amendments.apply(id, leaving.entry.message, message);
                     self.record_message(id, leaving.entry.message, Some(&message), Occasion::Failed);
                     self.route_on(id, leaving, &message, cause);
                 }
@@ -371,6 +376,7 @@ impl Queues {
             has_one_key,
             is_dead_letter,
             is_jms: entry.is_jms,
+            failures: self.store.amendments.failures(id, entry.message),
             has_too_many_copies: is_dead_letter
                 && route
                     .as_ref()
@@ -440,6 +446,7 @@ pub(super) fn outgoing(store: &mut Store, queue: &Queue, entry: &Entry, remainin
         id: None,
         needs_ack: false,
         consumer: None,
+        queue: queue.id,
         message_id: entry.message,
         message,
         mark: if mutated(Mutation::DeliverBeforeCommit) { Mark::default() } else { Store::mark_of(entry) },

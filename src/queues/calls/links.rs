@@ -2,26 +2,44 @@
 
 use std::sync::Arc;
 
-use crate::session::Pending;
-use crate::{ConsumerId, DeliveryId, Links, MessageFilter, Outcome, Queues, SessionId, Table};
+use super::checks::detach;
+use super::dispatch::ROUTED_ON_MAX;
+use crate::session::{Held, Link, Pending};
+use crate::store::{AMENDED_BYTES_MAX, ANNOTATIONS_MAX};
+use crate::{
+    ConsumerId, DeliveryId, Links, MessageFilter, Outcome, Queues, ReaderId, SessionId, Table, TopicRequest,
+};
+
+/// So many steps of a filter count as one more entry that was passed over.
+const STEPS_PER_ENTRY: u64 = 64;
+/// The beginnings of the headers that the server relies on, which no annotation replaces.
+const RESERVED: [&str; 4] = ["x-tabmq-", "x-jms-", "x-job-", "x-death"];
 
 impl Links for Queues {
     fn set_credit(&mut self, id: SessionId, credit: u32) {
         let Some(session) = self.sessions.get_mut(&id) else { return };
-        let waiting = session.unsent().count();
-        session.is_link = true;
+        let (waiting, consumer) = (session.unsent().count(), session.consumers.first().copied());
+        session.link.get_or_insert_default();
         session.credit = Some((credit as usize).saturating_sub(waiting) as i64);
         for _ in credit as usize..waiting {
             self.take_back(id);
         }
         self.resume(id);
+        consumer.inspect(|consumer| self.offer(*consumer));
         self.run();
     }
 
     fn drain(&mut self, id: SessionId) {
-        self.barrier(id, false);
-        if let Some(session) = self.sessions.get_mut(&id) {
-            session.credit = Some(0);
+        let Some(session) = self.sessions.get_mut(&id) else { return };
+        let Some(link) = &mut session.link else { return self.barrier(id, false) };
+        link.drains += 1;
+        self.agenda.draining.insert(id);
+        if let Some(consumer) = session.consumers.first()
+            && let Some(queue) = self.consumers.get(consumer).and_then(|it| self.queues.get(&it.queue))
+            && queue.topic().is_some()
+        {
+            link.unanswered += 1;
+            self.topics.requests.push_back(TopicRequest::Credit { reader: ReaderId(consumer.0), records: 0 });
         }
     }
 
@@ -29,25 +47,129 @@ impl Links for Queues {
         &mut self,
         id: SessionId,
         deliveries: &[DeliveryId],
-        _: bool,
+        has_failed: bool,
         is_undeliverable: bool,
-        _: Table,
+        mut annotations: Table,
     ) {
+        annotations.0.retain(|(name, _)| {
+            name.starts_with(b"x-") && !RESERVED.iter().any(|prefix| name.starts_with(prefix.as_bytes()))
+        });
+        let annotations = detach(&annotations).ok().filter(|it| it.0.len() <= ANNOTATIONS_MAX.0);
+        for delivery in deliveries {
+            let Some(held) = self.sessions.get(&id).and_then(|it| it.held.get(delivery.0)) else { continue };
+            if has_failed {
+                self.count_failure(&held);
+            }
+            let Some(queue) = self.queues.get(&held.queue).filter(|it| it.is_quorum()) else { continue };
+            let fits = annotations.as_ref().is_some_and(|annotations| {
+                annotations.0.is_empty() || self.store.amendments.merge(held.queue, held.message, annotations)
+            });
+            if !fits {
+                let (resource, (count, bytes)) = (queue.resource(), ANNOTATIONS_MAX);
+                let text = format_args!(
+                    "ignored modified annotations in {resource}. A message can have {count} with {} KiB in total, and all \
+                     messages {} MiB.",
+                    bytes >> 10,
+                    AMENDED_BYTES_MAX >> 20
+                );
+                self.warnings.add("queues with too many annotations", resource.to_string(), text);
+            }
+        }
         self.settle(id, deliveries, if is_undeliverable { Outcome::Reject } else { Outcome::Requeue });
     }
 
     fn set_filter(&mut self, consumer: ConsumerId, filter: Arc<dyn MessageFilter>) {
-        if let Some(consumer) = self.consumers.get_mut(&consumer) {
-            consumer.filter = Some(filter);
+        if let Some(link) = self.link_of(consumer) {
+            link.filter = Some(filter);
         }
     }
 
     fn detach(&mut self, id: SessionId) {
+        if let Some(session) = self.sessions.get_mut(&id) {
+            session.link = None;
+        }
         self.close_session(id);
+    }
+
+    fn caught_up(&mut self, reader: ReaderId, requests: u32) {
+        if let Some(link) = self.link_of(ConsumerId(reader.0)) {
+            link.unanswered = link.unanswered.saturating_sub(requests);
+        }
     }
 }
 
 impl Queues {
+    /// Call it before the entry returns or dies, which stores the count.
+    pub(super) fn count_failure(&mut self, held: &Held) {
+        if self.queues.get(&held.queue).is_some_and(|queue| queue.is_quorum()) {
+            self.store.amendments.add_failures(held.queue, held.message, 1);
+        }
+    }
+
+    /// Sends the barriers of the drains that have ended. True if there were any. No queue may be waiting to be served.
+    pub(super) fn end_drains(&mut self) -> bool {
+        let mut has_ended = false;
+        for id in std::mem::take(&mut self.agenda.draining) {
+            if self.expects_more(id) == Some(true) {
+                self.agenda.draining.insert(id);
+            } else if let Some(link) = self.sessions.get_mut(&id).and_then(|it| it.link.as_mut()) {
+                has_ended = true;
+                (0..std::mem::take(&mut link.drains)).for_each(|_| self.barrier(id, false));
+            }
+        }
+        has_ended
+    }
+
+    /// Gives a link of a stream the records that have come, as far as its credit goes. `None` if it can take no more now.
+    pub(super) fn pass_records(&mut self, id: ConsumerId) -> Option<()> {
+        loop {
+            let consumer = self.consumers.get(&id)?;
+            let session = self.sessions.get_mut(&consumer.session)?;
+            let is_full = session.is_full();
+            let link = session.link.as_mut().filter(|link| !is_full && !link.is_paused)?;
+            let Some(record) = link.records.pop_front() else { return Some(()) };
+            let mut is_wanted = true;
+            if let (Some(filter), Some(message)) = (&link.filter, &record.message) {
+                let mut steps = 0;
+                is_wanted = filter.matches(message, self.skew.date(self.now), &mut steps);
+                self.agenda.routed_on += 1 + (steps / STEPS_PER_ENTRY).min(ROUTED_ON_MAX as u64) as usize;
+                if self.agenda.routed_on >= ROUTED_ON_MAX {
+                    link.is_paused = true;
+                    self.agenda.defer(self.queues.get_mut(&consumer.queue)?);
+                }
+            }
+            if is_wanted {
+                self.send_record(id, record);
+            }
+        }
+    }
+
+    /// Goes on with a filter that has had its share of work.
+    pub(super) fn unpause(&mut self, consumer: ConsumerId) {
+        if self.link_of(consumer).is_some_and(|link| std::mem::take(&mut link.is_paused)) {
+            self.offer(consumer);
+        }
+    }
+
+    pub(super) fn link_of(&mut self, consumer: ConsumerId) -> Option<&mut Link> {
+        self.sessions.get_mut(&self.consumers.get(&consumer)?.session)?.link.as_deref_mut()
+    }
+
+    /// True if a link has credit for a message that is there, but has to wait for something.
+    fn expects_more(&self, id: SessionId) -> Option<bool> {
+        let session = self.sessions.get(&id).filter(|session| !session.is_full())?;
+        let (link, consumer) = (session.link.as_ref()?, session.consumers.first()?);
+        let queue = self.queues.get(&self.consumers.get(consumer)?.queue)?;
+        Some(if !queue.is_active(*consumer) {
+            false
+        } else if queue.topic().is_some() {
+            link.unanswered > 0 || !link.records.is_empty()
+        } else {
+            queue.ready.first(|entry| self.store.can_deliver(entry)).is_some()
+                && (queue.selection.subscribers == 0 || self.is_searching(id))
+        })
+    }
+
     /// Undoes the last delivery that waits in a session.
     fn take_back(&mut self, id: SessionId) -> Option<()> {
         let session = self.sessions.get_mut(&id)?;
@@ -58,7 +180,11 @@ impl Queues {
         if outgoing.message.is_none() {
             self.store.end_lease(outgoing.message_id);
         }
-        let held = self.take_delivery(id, outgoing.id?)?;
+        let delivery = outgoing.id?;
+        if self.queues.get(&outgoing.queue).is_some_and(|queue| queue.topic().is_some()) {
+            session.link.as_mut()?.records.push_front(outgoing);
+        }
+        let held = self.take_delivery(id, delivery)?;
         let entry = self.take_entry(held.queue, held.message)?;
         self.make_ready(held.queue, entry, false);
         Some(())

@@ -8,7 +8,7 @@ use crate::shovel::ShovelId;
 use crate::state::Confirm;
 use crate::stats::Stat;
 use crate::store::Fetched;
-use crate::{Delivery, DropReason, Error, Event, Message, Output, Queues, SessionId, Table, Value};
+use crate::{Delivery, DropReason, Error, Event, FAILURES, Message, Output, Queues, SessionId, Table, Value};
 
 /// The header with which a record of a stream is delivered.
 pub(super) const STREAM_OFFSET: &str = "x-stream-offset";
@@ -56,6 +56,9 @@ impl Queues {
                 self.agenda.listed.pop_front();
             }
             if self.agenda.dirty.is_empty() {
+                if !self.agenda.draining.is_empty() && self.end_drains() {
+                    continue;
+                }
                 let sync = self.agenda.syncs.pop_front_if(|(mark, _)| self.store.journal.is_committed(*mark));
                 return sync.map(|(_, session)| Output::Barrier(session));
             }
@@ -160,14 +163,16 @@ impl Queues {
     /// `None` if the journal has lost the message of a consumer. A get or a browse was promised a delivery, and gets an empty message
     /// with the header `x-tabmq-lost`.
     fn send_off(&mut self, session: SessionId, outgoing: Outgoing) -> Option<Delivery> {
-        let Outgoing { id, needs_ack, consumer, message_id, redelivered, remaining, .. } = outgoing;
+        let Outgoing { id, needs_ack, consumer, queue, message_id, redelivered, remaining, .. } = outgoing;
         let mut extra_headers: Table =
             outgoing.header.map(|(name, n)| (name, Value::I64(n))).into_iter().collect();
         if outgoing.is_first_of_group {
             extra_headers.set(FIRST_OF_GROUP, Value::Bool(true));
         }
         let message = match outgoing.message.map(Fetched::Message).or_else(|| self.store.redeem(message_id)) {
-            Some(Fetched::Message(message)) => without_bcc(message),
+            Some(Fetched::Message(message)) => {
+                self.store.amendments.apply(queue, message_id, without_bcc(message))
+            }
             _ if consumer.is_some() => {
                 self.sessions.get_mut(&session)?.refund(1);
                 let held = self.take_delivery(session, id?)?;
@@ -185,6 +190,11 @@ impl Queues {
         {
             state.meter.counts[Stat::of_delivery(consumer.is_some(), needs_ack)] += 1;
             state.meter.counts[Stat::Redelivered] += u64::from(redelivered);
+            if state.link.is_some()
+                && let failures @ 1.. = self.store.amendments.failures(queue, message_id)
+            {
+                extra_headers.set(FAILURES, Value::I64(failures.into()));
+            }
             let offset = outgoing.header.filter(|(name, _)| *name == STREAM_OFFSET).map(|(_, offset)| offset);
             self.report_delivery(session, &held, redelivered);
             self.record_delivery(session, &held, &message, redelivered, offset);

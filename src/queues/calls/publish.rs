@@ -40,6 +40,8 @@ pub(super) struct Origin {
     /// The caller has checked the length limits.
     pub has_room: bool,
     pub is_jms: bool,
+    /// The failed deliveries that a dead letter has had.
+    pub failures: u32,
     /// Of a scheduled message.
     pub due: Option<Instant>,
 }
@@ -278,7 +280,10 @@ impl Queues {
                 death: None,
             };
             match admit(queue, message, origin) {
-                Admission::Enqueue => self.enqueue(queue_id, entry),
+                Admission::Enqueue => {
+                    self.store.amendments.add_failures(queue_id, id, origin.failures);
+                    self.enqueue(queue_id, entry);
+                }
                 Admission::Append => {
                     queue.counters.published += 1;
                     streams.extend(queue.topic().map(|topic| (queue_id, topic.clone())));

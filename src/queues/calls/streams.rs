@@ -5,7 +5,7 @@ use tabmq_journal::streams::{is_plain_topic, topic_of};
 use super::checks::refuse;
 use super::outputs::{STREAM_OFFSET, without_bcc};
 use super::publish::Origin;
-use crate::entry::QueueId;
+use crate::entry::{NEVER, QueueId};
 use crate::queue::{Positions, Queue, Role, Source};
 use crate::session::{Held, Outgoing, Pending};
 use crate::settings::{Overflow, QueueType, Resource};
@@ -381,8 +381,15 @@ impl Queues {
             session.passed_over.insert((consumer.served_at, id));
             return;
         }
-        let room = consumer.spec.prefetch.saturating_sub(consumer.unacked).min(CREDIT_MAX);
-        let records = room.saturating_sub(consumer.credit);
+        let room = match session.link {
+            None => consumer.spec.prefetch.saturating_sub(consumer.unacked),
+            Some(_) => {
+                let session = consumer.session;
+                self.pass_records(id).map_or(0, |()| self.credit(session) as u32)
+            }
+        };
+        let Some(consumer) = self.consumers.get_mut(&id) else { return };
+        let records = room.min(CREDIT_MAX).saturating_sub(consumer.credit);
         if records > consumer.credit {
             consumer.credit += records;
             self.topics.requests.push_back(TopicRequest::Credit { reader: ReaderId(id.0), records });
@@ -390,45 +397,24 @@ impl Queues {
     }
 
     fn deliver_record(&mut self, id: ConsumerId, partition: i32, offset: i64, message: &Message) {
-        let delivery = DeliveryId(self.next_id());
+        let mut message_id = MessageId(self.next_id());
         let Some(consumer) = self.consumers.get_mut(&id) else { return };
-        let (to, queue_id) = (consumer.session, consumer.queue);
-        let (Some(session), Some(queue)) = (self.sessions.get_mut(&to), self.queues.get_mut(&queue_id))
-        else {
-            return;
-        };
+        let queue = consumer.queue;
         consumer.credit = consumer.credit.saturating_sub(1);
-        if consumer.stream_filter.as_ref().is_some_and(|filter| !filter.matches(message))
-            || consumer
-                .filter
-                .as_ref()
-                .is_some_and(|it| !it.matches(message, self.skew.date(self.now), &mut 0))
-        {
+        if consumer.stream_filter.as_ref().is_some_and(|filter| !filter.matches(message)) {
             return self.ask_stream(id);
         }
-        consumer.unacked += 1;
-        let timeout = queue.settings.consumer_timeout.unwrap_or(self.limits.consumer_timeout);
-        let (mut message_id, deadline) = (MessageId(delivery.0), self.now + timeout);
         if self.trace.is_watched() {
-            message_id = self.trace.appends.identify(queue_id, (partition, offset), message, message_id);
+            message_id = self.trace.appends.identify(queue, (partition, offset), message, message_id);
         }
-        session.held.insert(Held {
-            id: delivery,
-            queue: queue_id,
-            message: message_id,
-            consumer: Some(id),
-            deadline,
-            needs_ack: true,
-            is_limited: false,
-        });
-        self.agenda.advance_timer(Timer::Session(to), &mut session.timer, deadline);
-        let outgoing = Outgoing {
+        let record = Outgoing {
             is_first_of_group: false,
-            id: Some(delivery),
-            needs_ack: true,
+            id: None,
+            needs_ack: !consumer.spec.no_ack,
             consumer: Some(id),
+            queue,
             message_id,
-            // Not detached: it leaves in this turn.
+            // Not detached: it leaves in this turn, or is one of the few that a link keeps.
             message: Some(std::sync::Arc::new(message.clone())),
             mark: Mark::default(),
             body_bytes: message.body.len() as u32,
@@ -436,8 +422,36 @@ impl Queues {
             redelivered: false,
             remaining: 0,
         };
-        self.agenda.send(to, session, Pending::Delivery(outgoing));
+        match self.link_of(id) {
+            Some(link) => link.records.push_back(record),
+            None => self.send_record(id, record),
+        }
         self.ask_stream(id);
+    }
+
+    pub(super) fn send_record(&mut self, id: ConsumerId, record: Outgoing) {
+        let delivery = DeliveryId(self.next_id());
+        let Some(consumer) = self.consumers.get_mut(&id) else { return };
+        let (to, needs_ack) = (consumer.session, record.needs_ack);
+        let (Some(session), Some(queue)) = (self.sessions.get_mut(&to), self.queues.get(&record.queue))
+        else {
+            return;
+        };
+        consumer.unacked += u32::from(needs_ack);
+        let timeout = queue.settings.consumer_timeout.unwrap_or(self.limits.consumer_timeout);
+        let deadline = if needs_ack { self.now + timeout } else { NEVER };
+        session.held.insert(Held {
+            id: delivery,
+            queue: record.queue,
+            message: record.message_id,
+            consumer: Some(id),
+            deadline,
+            needs_ack,
+            is_limited: false,
+        });
+        session.use_credit(false);
+        self.agenda.advance_timer(Timer::Session(to), &mut session.timer, deadline);
+        self.agenda.send(to, session, Pending::Delivery(Outgoing { id: Some(delivery), ..record }));
     }
 
     /// Begins to read the topic, if this queue has `x-kafka-topic`.

@@ -62,8 +62,10 @@ impl Store {
             (Key::Entry(queue, id), value) => {
                 self.journal.skip_ids(queue.0.max(id.0));
                 let entries = loading.entries.entry(queue).or_default();
-                match value {
-                    Some(value) => entries.insert((record::read_entry(id, value)?, offset)),
+                let read = value.as_ref().map(|value| record::read_entry(id, value)).transpose()?;
+                self.amendments.set(queue, id, read.map_or(&[], |(_, amendments)| amendments));
+                match read {
+                    Some((entry, _)) => entries.insert((entry, offset)),
                     None => drop(entries.remove(id.0)),
                 }
             }
@@ -184,6 +186,7 @@ impl Store {
             for (entry, offset) in entries.drain() {
                 let content = self.contents.get_mut(entry.message.0);
                 let (true, Some(content)) = (add(queue, entry, content.is_some()), content) else {
+                    self.amendments.set(queue, entry.message, &[]);
                     self.journal.remove(Key::Entry(queue, entry.message), None);
                     continue;
                 };

@@ -52,7 +52,10 @@ impl Store {
         if entry.is_stored {
             let key = self.journal.copy(&record::entry_key(queue.0, entry.message.0));
             let (value, length) = record::entry(entry);
-            let value = Some(self.journal.copy(&value[..length]));
+            let value = Some(match self.amendments.get(queue, entry.message) {
+                [] => self.journal.copy(&value[..length]),
+                amendments => [&[record::AMENDED_ENTRY_VERSION], &value[1..], amendments].concat().into(),
+            });
             self.journal.write(Record { key, value }, None);
             if self.journal.is_committed(Self::mark_of(entry)) {
                 self.journal.removals.written(entry.message, self.journal.mark());
@@ -87,6 +90,7 @@ impl Store {
     /// The same for an entry that nothing replaces, even in a group.
     pub fn remove_acked(&mut self, queue: QueueId, entry: &Entry) {
         let id = entry.message;
+        self.amendments.set(queue, id, &[]);
         if entry.is_stored {
             let is_moved = self.journal.is_in_group();
             if is_moved && let Some(content) = self.contents.get_mut(id.0) {

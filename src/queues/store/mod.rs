@@ -1,5 +1,6 @@
 //! What is durable: its records, their way into the journal and back, and the part of the journal that is still needed.
 
+mod amendments;
 mod copies;
 mod definitions;
 mod extent;
@@ -15,6 +16,7 @@ mod removals;
 mod rewrite;
 mod state;
 
+pub(crate) use amendments::{AMENDED_BYTES_MAX, ANNOTATIONS_MAX};
 pub(crate) use journal::Mark;
 pub(crate) use load::Loading;
 pub(crate) use state::{Fetched, Store};

@@ -4,6 +4,7 @@ use bytes::{Buf, BufMut, Bytes};
 use tabmq_base::time::Instant;
 pub(crate) use tabmq_journal::record::*;
 
+use super::amendments;
 use crate::access::Hashing;
 use crate::codec::{
     DecodeError, read_long, read_properties, read_short, read_table, write_long, write_properties,
@@ -50,7 +51,8 @@ pub(crate) fn is_foreign(key: &Bytes, value: Option<&Bytes>) -> bool {
         Ok(Key::Definition) => Definition::is_valid(key.clone(), value),
         Ok(Key::Content(_, 0)) => read_content_length(&value)
             .is_ok_and(|length| pieces(length) > 1 || read_content(value.clone(), None).is_ok()),
-        Ok(Key::Entry(_, id)) => read_entry(id, &value).is_ok_and(|read| entry(&read).1 == value.len()),
+        Ok(Key::Entry(_, id)) => read_entry(id, &value)
+            .is_ok_and(|(read, amendments)| !amendments.is_empty() || entry(&read).1 == value.len()),
         _ => true,
     };
     let is_newer = |value: &Bytes| match value.first() {
@@ -71,7 +73,7 @@ fn newest_version(key: &[u8]) -> u8 {
         Some(&BINDING) => RANKED_BINDING_VERSION,
         Some(&POSITION) => POSITION_VERSION,
         Some(&FORMAT) => FORMAT_VERSION,
-        Some(&ENTRY) => JMS_ENTRY_VERSION,
+        Some(&ENTRY) => AMENDED_ENTRY_VERSION,
         _ => VERSION,
     }
 }
@@ -184,16 +186,17 @@ pub(crate) fn entry(entry: &Entry) -> ([u8; 27], usize) {
     (value, length)
 }
 
-/// The journal does not know who has seen a message, so each counts as redelivered.
-pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<Entry, LoadError> {
-    let has_group = value.first() == Some(&JMS_ENTRY_VERSION);
+/// The journal does not know who has seen a message, so each counts as redelivered. Also returns its amendments.
+pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<(Entry, &[u8]), LoadError> {
+    let is_amended = value.first() == Some(&AMENDED_ENTRY_VERSION);
+    let has_group = is_amended || value.first() == Some(&JMS_ENTRY_VERSION);
     if has_group {
         value.advance(1)
     } else {
         read_version(&mut value)?
     }
     let flags = value.try_get_u8()?;
-    Ok(Entry {
+    let entry = Entry {
         message,
         has_died: flags & 1 != 0,
         has_one_key: flags & 2 != 0,
@@ -210,7 +213,11 @@ pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<Entry, 
         is_jms: flags & 16 != 0,
         is_stored: true,
         is_redelivered: true,
-    })
+    };
+    if is_amended && !amendments::is_valid(value) {
+        return Err(DecodeError::Cut.into());
+    }
+    Ok((entry, if is_amended { value } else { &[] }))
 }
 
 pub(crate) fn binding_key(vhost: &str, source: &str, binding: &Binding) -> Vec<u8> {

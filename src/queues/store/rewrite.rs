@@ -43,8 +43,9 @@ impl Store {
             return Some(end);
         }
         let (length, middle) = self.extent.measure();
+        let entry_bytes = ENTRY_BYTES * self.users + self.amendments.bytes as u64;
         // The definitions alone hold up to 17 times their bytes.
-        let live = self.live_bytes + ENTRY_BYTES * self.users + 5 * self.definition_bytes;
+        let live = self.live_bytes + entry_bytes + 5 * self.definition_bytes;
         // A search costs as much as there are messages, so as much must be written between two.
         let is_rested = self.extent.bytes() - self.messages_checked > live + MESSAGES_AFTER_BYTES / 4;
         // Or the live bytes must have halved, since acks write little.

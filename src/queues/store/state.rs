@@ -8,6 +8,7 @@ use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 
+use super::amendments::Amendments;
 use super::extent::Extent;
 use super::journal::{Journal, Mark};
 use crate::entry::QueueId;
@@ -88,6 +89,7 @@ pub(super) struct Wanted {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Store {
     pub journal: Journal,
+    pub amendments: Amendments,
     pub(super) extent: Extent,
     pub(super) is_disk_full: bool,
     pub(super) contents: IdMap<Content>,

@@ -10,6 +10,7 @@ mod exchange_types;
 mod export;
 mod harness;
 mod journal;
+mod links;
 mod loading_gives_the_durable_state;
 mod memory;
 mod patterns;

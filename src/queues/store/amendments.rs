@@ -1,0 +1,100 @@
+//! What links have changed of a message in one queue: its count of failures, and its annotations. Few entries have any, so they are
+//! kept beside the entries, in the form that ends an entry's record.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::{Buf, Bytes};
+
+use super::record::entry_key;
+use crate::codec::{read_table, write_table};
+use crate::entry::QueueId;
+use crate::{Message, MessageId, Table};
+
+/// The most annotations of an entry, and their bytes.
+pub(crate) const ANNOTATIONS_MAX: (usize, usize) = (64, 16 << 10);
+/// They are never paged out, so no annotations are added beyond this many bytes.
+pub(crate) const AMENDED_BYTES_MAX: usize = 64 << 20;
+const FAILURES_BYTES: usize = 4;
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Amendments {
+    by_key: BTreeMap<Bytes, Bytes>,
+    /// Of the values.
+    pub bytes: usize,
+}
+
+impl Amendments {
+    /// Empty if the entry has none.
+    pub fn get(&self, queue: QueueId, message: MessageId) -> &[u8] {
+        if self.bytes == 0 {
+            return &[];
+        }
+        self.by_key.get(&entry_key(queue.0, message.0)[..]).map_or(&[], |value| value)
+    }
+
+    /// An empty value removes them.
+    pub fn set(&mut self, queue: QueueId, message: MessageId, value: &[u8]) {
+        if self.bytes + value.len() == 0 {
+            return;
+        }
+        let key = entry_key(queue.0, message.0);
+        let old = match value {
+            [] => self.by_key.remove(&key[..]),
+            _ => self.by_key.insert(Bytes::copy_from_slice(&key), Bytes::copy_from_slice(value)),
+        };
+        self.bytes = self.bytes + value.len() - old.map_or(0, |old| old.len());
+    }
+
+    pub fn failures(&self, queue: QueueId, message: MessageId) -> u32 {
+        self.get(queue, message).try_get_u32().unwrap_or(0)
+    }
+
+    pub fn add_failures(&mut self, queue: QueueId, message: MessageId, more: u32) {
+        if more > 0 {
+            let failures = self.failures(queue, message).saturating_add(more).to_be_bytes();
+            self.set(queue, message, &[&failures, self.table(queue, message)].concat());
+        }
+    }
+
+    /// Adds or replaces annotations. False, without a change, if they would exceed a limit.
+    pub fn merge(&mut self, queue: QueueId, message: MessageId, more: &Table) -> bool {
+        let mut all = self.annotations(queue, message);
+        more.0.iter().for_each(|(name, value)| all.set(name, value.clone()));
+        let mut value = self.failures(queue, message).to_be_bytes().to_vec();
+        write_table(&mut value, &all);
+        let fits = all.0.len() <= ANNOTATIONS_MAX.0
+            && value.len() <= ANNOTATIONS_MAX.1
+            && self.bytes + value.len() <= AMENDED_BYTES_MAX;
+        if fits {
+            self.set(queue, message, &value);
+        }
+        fits
+    }
+
+    /// The message with this entry's annotations among its headers.
+    pub fn apply(&self, queue: QueueId, id: MessageId, mut message: Arc<Message>) -> Arc<Message> {
+        for (name, value) in self.annotations(queue, id).0 {
+            Arc::make_mut(&mut message).properties.headers.get_or_insert_default().set(name, value);
+        }
+        message
+    }
+
+    fn annotations(&self, queue: QueueId, message: MessageId) -> Table {
+        match self.table(queue, message) {
+            [] => Table::default(),
+            table => read_table(&mut Bytes::copy_from_slice(table)).unwrap_or_default(),
+        }
+    }
+
+    fn table(&self, queue: QueueId, message: MessageId) -> &[u8] {
+        self.get(queue, message).get(FAILURES_BYTES..).unwrap_or_default()
+    }
+}
+
+/// True for what `Amendments` can have written.
+pub(super) fn is_valid(value: &[u8]) -> bool {
+    let Some(mut table) = value.get(FAILURES_BYTES..).map(Bytes::copy_from_slice) else { return false };
+    table.is_empty() || read_table(&mut table).is_ok() && table.is_empty()
+}
