@@ -280,7 +280,7 @@ impl Connection {
     }
 
     fn read(&mut self, queues: &mut Queues) {
-        if matches!(self.state, State::Header) && !self.read_protocol_header(queues) {
+        if matches!(self.state, State::Header) && !self.read_protocol_header() {
             return;
         }
         while !self.is_closed() {
@@ -312,16 +312,12 @@ impl Connection {
     }
 
     /// True if frames follow.
-    fn read_protocol_header(&mut self, queues: &mut Queues) -> bool {
+    fn read_protocol_header(&mut self) -> bool {
         let Some(header) = self.splitter.take(PROTOCOL_HEADER.len()) else { return false };
         if handshake::is_supported(&header) {
             self.outbox.method(0, &handshake::start());
             self.state = State::Starting;
         } else {
-            if matches!(header[..], [b'A', b'M', b'Q', b'P', _, 1, 0, 0]) {
-                let text = "refused a client that speaks AMQP 1.0. Use a client for AMQP 0-9-1, such as amqplib or pika.";
-                queues.warn("unsupported protocols", "AMQP 1.0", text);
-            }
             self.outbox.protocol_header();
             self.drop_socket();
         }

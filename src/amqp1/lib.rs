@@ -16,7 +16,7 @@ mod error;
 pub mod frame;
 mod limits;
 mod performatives;
-mod rabbitmq;
+pub mod rabbitmq;
 pub mod sections;
 mod stored;
 pub mod types;

@@ -1,4 +1,15 @@
-//! RabbitMQ's dialect.
+//! RabbitMQ's dialect. Each link has a session of the queues, whose number is the link's id.
 
+mod address;
+mod attach;
+mod connection;
+mod consume;
 mod convert;
 mod filters;
+mod link;
+mod links;
+mod management;
+mod publish;
+mod refusal;
+
+pub use connection::Connection;

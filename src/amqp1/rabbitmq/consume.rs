@@ -1,0 +1,64 @@
+//! A link on which the client consumes.
+
+use bytes::Bytes;
+use tabmq_queues::{ConsumerId, ConsumerSpec, DeliveryId, Links, Queues, SessionId};
+
+use super::refusal::Refusal;
+use super::{convert, filters};
+use crate::performatives::{Attach, Outcome, Terminus};
+
+/// Adds a consumer without credit, and leaves the source with the filters to echo.
+pub fn begin(
+    session: SessionId,
+    queue: &str,
+    is_stream: bool,
+    (attach, source): (&Attach, &mut Terminus),
+    queues: &mut Queues,
+) -> Result<ConsumerId, Refusal> {
+    let mut spec =
+        ConsumerSpec { tag: name(attach), no_ack: attach.is_presettled, ..ConsumerSpec::default() };
+    let (mut matcher, mut ignored) = (None, source.filters().entries().len());
+    // RabbitMQ echoes the filters of other queues too, although it ignores them.
+    if is_stream {
+        let filters = filters::read(source.filters());
+        ignored = ignored.saturating_sub(filters.in_effect.len());
+        source.set_filters(filters.in_effect);
+        (spec.arguments, matcher) = (filters.arguments, filters.matcher);
+    }
+    if let Some(priority) = attach.properties.get("rabbitmq:priority").and_then(|it| it.as_integer()) {
+        spec.arguments.set("x-priority", tabmq_queues::Value::I64(priority));
+    }
+    queues.set_credit(session, 0);
+    let consumer = queues.consume(session, queue, spec)?;
+    if let Some(matcher) = matcher {
+        queues.set_filter(consumer, matcher);
+    }
+    if ignored > 0 {
+        let why = if is_stream { "It is unknown or invalid" } else { "Only streams have filters" };
+        let text = format!("ignored a filter of a consumer of queue '{queue}', as RabbitMQ does. {why}.");
+        queues.warn("queues with ignored filters", queue, &text);
+    }
+    queues.start(consumer);
+    Ok(consumer)
+}
+
+/// A link's name, as long as a consumer's tag may be.
+pub fn name(attach: &Attach) -> Bytes {
+    Bytes::copy_from_slice(attach.name[..attach.name.floor_char_boundary(255)].as_bytes())
+}
+
+/// The default outcome is `released`.
+pub fn settle(session: SessionId, tokens: Vec<u64>, outcome: Option<Outcome>, queues: &mut Queues) {
+    let deliveries = Vec::from_iter(tokens.into_iter().map(DeliveryId));
+    match outcome.unwrap_or(Outcome::Released) {
+        Outcome::Accepted => queues.settle(session, &deliveries, tabmq_queues::Outcome::Ack),
+        Outcome::Released => queues.settle(session, &deliveries, tabmq_queues::Outcome::Requeue),
+        Outcome::Rejected(_) => queues.modify(session, &deliveries, true, true, Default::default()),
+        Outcome::Modified { has_failed, is_undeliverable, annotations } => {
+            // They become headers, and must not replace the server's own.
+            let mut headers = convert::annotations(&annotations);
+            headers.0.retain(|(name, _)| !name.starts_with(b"x-tabmq-"));
+            queues.modify(session, &deliveries, has_failed, is_undeliverable, headers);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! What the dialect keeps of a link.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use tabmq_queues::{ConsumerId, Name};
+
+use super::publish::Publisher;
+use crate::endpoint::Request;
+use crate::error::Error;
+use crate::performatives::Attach;
+
+#[derive(Debug, Clone, Default)]
+pub struct Link {
+    pub role: Role,
+    /// One for each barrier that its session has asked for, in their order.
+    pub waits: VecDeque<Wait>,
+    /// The queue that ends with it.
+    pub temporary: Option<Name>,
+    /// True once its last wait is `Wait::Detach`.
+    pub is_ending: bool,
+}
+
+#[derive(Debug, Clone, Default)]
+pub enum Role {
+    #[default]
+    Unattached,
+    Publisher(Publisher),
+    Consumer(ConsumerId),
+    /// The two links to `/management`.
+    Requests(Pair),
+    /// With the answers that wait for credit.
+    Answers(Pair, VecDeque<Bytes>),
+}
+
+/// The channel and the name that two links to `/management` share.
+pub type Pair = (u16, Bytes);
+
+/// What follows a barrier.
+#[derive(Debug, Clone)]
+pub enum Wait {
+    /// The request names a queue that may be a new Kafka topic. The connection is not read until it is handled.
+    Topic(Request),
+    Attach(Box<Attach>),
+    Drain,
+    /// An answer of the management node.
+    Answer(Bytes),
+    Detach(Option<Error>),
+}
