@@ -433,6 +433,8 @@ impl Channel {
         if !global {
             self.prefetch = count;
             context.queues.set_session_mode(self.session, |mode| mode.prefetch = count);
+        } else if count > 0 {
+            tabmq_queues::warn_of_global_prefetch(context.queues);
         }
         self.reply(Some(Method::BasicQosOk), context);
         Ok(())

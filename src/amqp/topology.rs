@@ -78,6 +78,9 @@ impl Topology {
             Method::QueueDeclare { queue, passive, durable, exclusive, auto_delete, nowait, arguments } => {
                 let spec = (!passive).then_some(QueueSpec { durable, exclusive, auto_delete, arguments });
                 let declared = queues.declare_queue(session, utf8(&queue)?, spec)?;
+                if !passive {
+                    tabmq_queues::warn_of_transient_queue(queues, session, &declared.name);
+                }
                 let queue = Bytes::copy_from_slice(declared.name.as_bytes());
                 self.last_declared = Some(declared.name);
                 let (message_count, consumer_count) = (count(declared.ready), declared.consumers);

@@ -217,3 +217,24 @@ fn a_topic_that_was_just_made_is_found() {
     rig.commit();
     assert_eq!(rig.read(0), ["1 queue.declare_ok new 0", "1 tx.select_ok"]);
 }
+
+#[test]
+fn what_rabbitmq_4_3_does_not_allow_warns_once() {
+    let mut rig = Rig::with_queue();
+    let qos = |prefetch_count, global| Method::BasicQos { prefetch_size: 0, prefetch_count, global };
+    let transient = |name| {
+        let (passive, durable, exclusive, auto_delete, nowait) = (false, false, false, true, false);
+        let (queue, arguments) = (text(name), Table::default());
+        Method::QueueDeclare { queue, passive, durable, exclusive, auto_delete, nowait, arguments }
+    };
+    for method in [declare("", Table::default()), qos(1, false), qos(0, true)] {
+        rig.call(0, method);
+    }
+    assert_eq!(rig.queues.warnings(), [""; 0]);
+    for method in [transient("a"), transient("b"), qos(1, true), qos(2, true)] {
+        rig.call(0, method);
+    }
+    let [queue, prefetch] = rig.queues.warnings() else { panic!("{:?}", rig.queues.warnings()) };
+    assert!(queue.starts_with("queue 'a' in vhost '/' is neither durable nor exclusive"), "{queue}");
+    assert!(prefetch.contains("global prefetch"), "{prefetch}");
+}

@@ -113,6 +113,7 @@ impl Call<'_> {
         }
         let exists = self.queues.queue(self.vhost, name).is_some_and(|queue| queue.is_declared);
         self.queues.declare_queue(self.session, name, Some(spec))?;
+        tabmq_queues::warn_of_transient_queue(self.queues, self.session, name);
         Ok((if exists { "200" } else { "201" }, self.describe(name)))
     }
 

@@ -166,7 +166,7 @@ fn a_field_that_nothing_reads_warns_and_an_export_has_none() {
     server.check(
         r#"POST definitions {"queues":[{"name":"q","autoDelete":true,"exclusive":false}]} => 204
         PUT vhosts/v {"tracing":true} => 201
-        PUT queues/v/q {"type":"quorum"} => 201
+        PUT queues/v/q {"type":"quorum","durable":true} => 201
         POST definitions {"vhosts":[{"name":"v","limits":[{"max-queues":1}]}]} => 200
         POST definitions/v {"queues":[],"limits":{"max-queues":1}} => 200
         POST definitions {"topic_permissions":[{}]} => 200
@@ -174,4 +174,16 @@ fn a_field_that_nothing_reads_warns_and_an_export_has_none() {
     );
     let names = Vec::from_iter(server.queues.warnings().iter().filter_map(|it| it.split('\'').nth(1)));
     assert_eq!(names, ["autoDelete", "tracing", "type"]);
+}
+
+#[test]
+fn a_queue_that_rabbitmq_4_3_refuses_warns_unless_it_is_imported() {
+    let mut server = Server::new();
+    server.check(
+        r#"POST definitions {"queues":[{"name":"imported","durable":false}]} => 204
+        PUT queues/%2F/q {} => 201"#,
+    );
+    assert!(
+        matches!(server.queues.warnings(), [one] if one.starts_with("queue 'q' in vhost '/' is neither"))
+    );
 }

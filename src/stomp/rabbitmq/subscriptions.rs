@@ -109,7 +109,7 @@ impl Subscriptions {
             return Err(Refusal::new("Invalid destination", "Destination cannot be blank"));
         }
         if !self.declared.contains(name) {
-            queues.declare_queue(self.session, name, Some(queue_spec(frame, to)?))?;
+            self.declare_queue(name, frame, to, queues)?;
             if self.declared.len() >= DECLARED_MAX {
                 self.declared.pop_first();
             }
@@ -151,7 +151,7 @@ impl Subscriptions {
         let name = subscription_queue(frame, key)
             .map_or_else(|| queues.generate_name(SUBSCRIPTION_PREFIX), Name::from);
         let is_new = queues.declare_queue(self.session, &name, None).is_err();
-        let queue = queues.declare_queue(self.session, &name, Some(queue_spec(frame, from)?))?.name;
+        let queue = self.declare_queue(&name, frame, from, queues)?;
         let destination = tabmq_queues::Destination::Queue(queue.clone());
         let binding = Binding { destination, key: key.to_owned().into(), arguments: Table::default() };
         let bound = queues.bind(self.session, exchange, binding).map_err(Refusal::from);
@@ -192,6 +192,21 @@ impl Subscriptions {
         let consumer = self.consume(subscription, Table::default(), queues)?;
         queues.start(consumer);
         Ok(queue)
+    }
+
+    fn declare_queue(
+        &self,
+        name: &str,
+        frame: &Frame,
+        destination: &Destination,
+        queues: &mut Queues,
+    ) -> Result<Name, Refusal> {
+        let name = queues.declare_queue(self.session, name, Some(queue_spec(frame, destination)?))?.name;
+        // Without this header, RabbitMQ 4.3 makes a queue exclusive if it is not durable.
+        if frame.header("exclusive").is_some() {
+            tabmq_queues::warn_of_transient_queue(queues, self.session, &name);
+        }
+        Ok(name)
     }
 
     fn consume(

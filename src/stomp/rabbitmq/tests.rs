@@ -264,3 +264,12 @@ fn a_header_of_subscribe_that_has_no_effect_warns() {
     let names = Vec::from_iter(rig.queues.warnings().iter().filter_map(|text| text.split('\'').nth(1)));
     assert_eq!(names, ["selector", "x-overflow", "x-stream-offset", "x-queue-name"]);
 }
+
+#[test]
+fn only_a_queue_that_rabbitmq_4_3_would_not_make_exclusive_warns() {
+    let mut rig = Rig::connected();
+    rig.send("SUBSCRIBE\nid:1\ndestination:/topic/t\n\n\0SEND\ndestination:/queue/a\nexclusive:false\n\n\0");
+    assert_eq!(rig.queues.warnings(), [""; 0]);
+    rig.send("SUBSCRIBE\nid:2\ndestination:/topic/t\nx-queue-name:q\nexclusive:false\n\n\0");
+    assert!(matches!(rig.queues.warnings(), [one] if one.starts_with("queue 'q' in vhost '/' is neither")));
+}

@@ -1,0 +1,31 @@
+//! Warnings of what works here and in RabbitMQ 4.2, but not in 4.3 with its defaults. The protocols call them, because the same
+//! queue or prefetch is fine when the server or a client of ActiveMQ asks for it.
+
+use crate::queue::Role;
+use crate::{Queues, SessionId};
+
+const KIND: &str = "deprecated features";
+
+/// Call it after a client has declared this queue.
+pub fn warn_of_transient_queue(queues: &mut Queues, session: SessionId, name: &str) {
+    let Some(vhost) = queues.sessions.get(&session).and_then(|it| queues.vhosts.get(&it.client.vhost)) else {
+        return;
+    };
+    // A direct reply queue is the server's own.
+    if let Some(queue) = vhost.queues.get(name).and_then(|id| queues.queues.get(id))
+        && queue.role == Role::Plain
+        && !(queue.spec.durable || queue.spec.exclusive)
+    {
+        let text = format_args!(
+            "{} is neither durable nor exclusive. By default, RabbitMQ 4.3 refuses all such queues.",
+            queue.resource()
+        );
+        queues.warnings.add(KIND, "transient_nonexcl_queues".into(), text);
+    }
+}
+
+/// Call it when a client has set a prefetch for a whole channel.
+pub fn warn_of_global_prefetch(queues: &mut Queues) {
+    let text = "a client has set a global prefetch. By default, RabbitMQ 4.3 applies it to each consumer instead of the channel.";
+    queues.warn(KIND, "global_qos", text);
+}
