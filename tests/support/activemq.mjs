@@ -35,10 +35,10 @@ export async function jarsOf(profile, pom = join(FOLDER, 'pom.xml')) {
 
 /**
  * Starts a program, by default of tests/clients/activemq/java.
- * @param {string} profile @param {string} file @param {string[]} args @param {string[]} flags
+ * @param {string} profile @param {string} file @param {string[]} args @param {string[]} flags @param {string} [pom]
  */
-export async function java(profile, file, args, flags = BRIEFLY) {
-  const jars = await jarsOf(profile)
+export async function java(profile, file, args, flags = BRIEFLY, pom) {
+  const jars = await jarsOf(profile, pom)
   let source = resolve(FOLDER, file)
   if (profile === 'client-5') {
     // This release has JMS under its older name.

@@ -82,13 +82,15 @@ export function encode(...values) {
 export function encodeMessage(message) {
   if (Buffer.isBuffer(message)) return message
   const sections = typeof message === 'string' ? { data: message } : message
-  return encode(
-    ...SECTIONS.flatMap((name, at) => {
+  return Buffer.concat(
+    SECTIONS.flatMap((name, at) => {
       const value = sections[name]
       if (value === undefined) return []
-      if (name in COMPOSITES) return [make(name, value)]
-      if (name === 'data') return [value].flat().map((part) => described(0x75, Buffer.from(part)))
-      return [described(0x70 + at, /delivery|annotations|footer/.test(name) ? wrap('fields', value) : value)]
+      if (name in COMPOSITES) return [encode(make(name, value))]
+      // rhea gives a value only one descriptor, but a body can have its own.
+      const section = (content) => Buffer.concat([Buffer.from([0, 0x53, 0x70 + at]), encode(types.wrap(content))])
+      if (name === 'data') return [value].flat().map((part) => section(Buffer.from(part)))
+      return [section(/delivery|annotations|footer/.test(name) ? wrap('fields', value) : value)]
     }),
   )
 }

@@ -5,9 +5,11 @@ import { described, int, long, symbol, types, ulong } from '../../../amqp1/value
 
 const named = (name, value) => ({ [name]: described(name, value) })
 const from = (value) => named('rabbitmq:stream-offset-spec', value)
-const byProperties = (values, descriptor = 0x173) => ({ p: described(descriptor, types.wrap_symbolic_map(values)) })
-const byApplication = (values, descriptor = 0x174) => ({ a: described(descriptor, values) })
-const bySql = (text, descriptor = 0x120) => ({ 'sql-filter': described(descriptor, text) })
+const byProperties = (values, descriptor = undefined) => ({
+  p: described(descriptor ?? 0x173, types.wrap_symbolic_map(values)),
+})
+const byApplication = (values, descriptor = undefined) => ({ a: described(descriptor ?? 0x174, values) })
+const bySql = (text, descriptor = undefined) => ({ 'sql-filter': described(descriptor ?? 0x120, text) })
 
 const ORDERS = [
   { properties: { subject: 'order.new', messageId: ulong(1) }, application: { region: 'emea', n: int(1), ok: true } },

@@ -1,0 +1,33 @@
+<!-- The jars of Spring Boot's starters for AMQP 1.0, for starters.mjs. A profile chooses which. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>org.springframework.boot</groupId>
+    <artifactId>spring-boot-starter-parent</artifactId>
+    <version>4.2.0</version>
+    <relativePath/>
+  </parent>
+  <groupId>tabmq</groupId>
+  <artifactId>spring-amqp1</artifactId>
+  <version>1</version>
+  <profiles>
+    <profile>
+      <id>starter-amqp</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-amqp</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>starter-amqp-rabbitmq</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-amqp-rabbitmq</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>
