@@ -7,13 +7,14 @@ use crate::types::{Value, code};
 pub struct Condition(&'static str);
 
 /// A condition with its cause.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct Error {
     /// What clients match.
     pub condition: Condition,
     /// For people.
     pub description: String,
+    info: Vec<(Value, Value)>,
 }
 
 impl Condition {
@@ -34,15 +35,22 @@ impl Condition {
     }
 
     pub fn because(self, description: impl Into<String>) -> Error {
-        Error { condition: self, description: description.into() }
+        Error { condition: self, description: description.into(), info: Vec::new() }
     }
 }
 
 impl Error {
+    /// Adds a detail for programs.
+    pub(crate) fn with_info(mut self, name: &str, value: Value) -> Self {
+        self.info.push((Value::symbol(name), value));
+        self
+    }
+
     pub(crate) fn to_value(&self) -> Value {
         // A description may quote a client's text, and the frame must fit the smallest limit.
         let description = &self.description[..self.description.floor_char_boundary(400)];
         let condition = Value::symbol(["amqp:", self.condition.0].concat());
-        Value::composite(code::ERROR, vec![condition, Value::string(description)])
+        let info = if self.info.is_empty() { Value::Null } else { Value::Map(self.info.clone()) };
+        Value::composite(code::ERROR, vec![condition, Value::string(description), info])
     }
 }

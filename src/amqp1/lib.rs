@@ -11,6 +11,7 @@
 #![cfg(not(all(test, target_arch = "wasm32")))]
 #![allow(dead_code, reason = "the dialects follow")]
 
+mod activemq;
 mod endpoint;
 mod error;
 pub mod frame;
@@ -21,4 +22,5 @@ pub mod sections;
 mod stored;
 pub mod types;
 
+pub use activemq::ActiveMq;
 pub use error::Error;

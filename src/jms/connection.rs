@@ -86,15 +86,17 @@ impl Connection {
 
     /// Received bytes, in chunks of any size.
     pub fn receive(&mut self, bytes: &Bytes, context: &mut Context) {
-        // Artemis serves AMQP 1.0 on the port of OpenWire.
-        if !self.has_received && matches!(bytes[..], [b'A', b'M', b'Q', b'P', _, 1, 0, 0, ..]) {
-            let text = "refused a client that speaks AMQP 1.0. Use a client for OpenWire or STOMP, such as activemq-client or stomp.py.";
-            context.queues.warn("unsupported protocols", "AMQP 1.0 for JMS", text);
-        }
+        let is_first = !self.has_received;
         self.has_received = true;
         self.unreported += bytes.len();
         self.link.receive(context.now, bytes);
         self.read(context);
+        // Artemis serves AMQP 1.0 on the port of OpenWire.
+        let is_foreign = is_first && self.client.encode.is_none();
+        if is_foreign && matches!(bytes[..], [b'A', b'M', b'Q', b'P', _, 1, 0, 0, ..]) {
+            let text = "refused a client that speaks AMQP 1.0 on a port for OpenWire or STOMP. Open a port for it with --activemq-amqp-port, or with activemqAmqpPort in listen.";
+            context.queues.warn("unsupported protocols", "AMQP 1.0 for JMS", text);
+        }
         if self.link.input.len() > UNREAD_BYTES_MAX {
             let text = format!("More than {UNREAD_BYTES_MAX} bytes wait to be read; keep to the window");
             self.wire.event(Event::Closed(text), &mut self.link);
@@ -182,7 +184,8 @@ impl Connection {
         if matches!(self.stall, Some(Stall::Server | Stall::Budget)) {
             self.link.excuse_silence(context.now);
         }
-        if self.stall.is_some() { self.read(context) } else { self.write_events(context.now) }
+        let must_read = self.stall.is_some() || self.client.encode.is_some();
+        if must_read { self.read(context) } else { self.write_events(context.now) }
     }
 
     fn read(&mut self, context: &mut Context) {

@@ -1,4 +1,4 @@
-//! JMS on the queues, as ActiveMQ Classic has it: what STOMP and OpenWire have in common.
+//! JMS on the queues, as ActiveMQ Classic has it: what STOMP, OpenWire and AMQP 1.0 have in common.
 //!
 //! ```text
 //! bytes ─► Connection ─► Wire (a protocol) ─► Client ─► Queues
@@ -21,7 +21,8 @@ mod producers;
 pub use advisory::Advice;
 pub use broker::Broker;
 pub use client::{
-    Client, ConsumerNumber, Context, Dispatch, Event, Login, Sending, Subscription, Verdict, authenticate,
+    Client, ConsumerNumber, Context, Dispatch, Encode, Event, Linked, Login, Sending, Subscription, Verdict,
+    authenticate,
 };
 pub use connection::{Connection, Progress, Wire};
 pub use error::{Error, Exception};

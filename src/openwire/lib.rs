@@ -16,4 +16,5 @@ mod server;
 mod text;
 pub mod types;
 
+pub use properties::{read_body, write_body};
 pub use server::{FRAME_BYTES_MAX, OpenWire};

@@ -1,6 +1,7 @@
-//! Maps of values: an i32 count, and for each a string without its "present", a type, and the value.
+//! Maps of values: an i32 count, and for each a string without its "present", a type, and the value. A stream is a series of
+//! types and values.
 
-use bytes::{Buf, BufMut};
+use bytes::{Buf, BufMut, Bytes};
 use tabmq_queues::jms::fields;
 use tabmq_queues::{Table, Value};
 use tabmq_selector::Operand;
@@ -24,21 +25,65 @@ const LIST: u8 = 12;
 const BIG_STRING: u8 = 13;
 /// A longer string is a `BIG_STRING`.
 const STRING_BYTES_MAX: usize = 8191;
+/// The most values of a body that is read.
+const VALUES_MAX: usize = 1 << 18;
 
-pub(crate) fn read(from: &mut Reader) -> Result<Table, Broken> {
-    read_map(from, 0)
+/// Where values are.
+enum Place {
+    /// Their size is limited, and other protocols see a char as a string.
+    Properties,
+    /// With the number of values that were read. A char is a `U16`.
+    Body(usize),
 }
 
-fn read_map(from: &mut Reader, depth: usize) -> Result<Table, Broken> {
-    let pairs = (0..from.int()?).map(|_| Ok((from.utf()?, read_value(from, depth)?)));
+/// The body of a map message as a table, or that of a stream message as an array. A char is a `U16`.
+pub fn read_body(body: Bytes, is_map: bool) -> Result<Value, Broken> {
+    let (from, place, mut values) = (&mut Reader(body), &mut Place::Body(0), Vec::new());
+    if is_map {
+        return Ok(Value::Table(if from.0.is_empty() {
+            Table::default()
+        } else {
+            read_map(from, 0, place)?
+        }));
+    }
+    while !from.0.is_empty() {
+        values.push(read_value(from, 0, place)?);
+    }
+    Ok(Value::Array(values))
+}
+
+/// The reverse of `read_body`.
+pub fn write_body(body: &Value) -> Bytes {
+    let mut bytes = Vec::new();
+    let (to, place) = (&mut Writer(&mut bytes), &Place::Body(0));
+    match body {
+        Value::Table(table) => write_map(to, table, place),
+        Value::Array(values) => values.iter().for_each(|value| write_value(to, value, place)),
+        _ => {}
+    }
+    bytes.into()
+}
+
+pub(crate) fn read(from: &mut Reader) -> Result<Table, Broken> {
+    read_map(from, 0, &mut Place::Properties)
+}
+
+fn read_map(from: &mut Reader, depth: usize, place: &mut Place) -> Result<Table, Broken> {
+    let pairs = (0..from.int()?).map(|_| Ok((from.utf()?, read_value(from, depth, place)?)));
     Ok(Table(pairs.collect::<Result<_, Broken>>()?))
 }
 
-fn read_value(from: &mut Reader, depth: usize) -> Result<Value, Broken> {
+fn read_value(from: &mut Reader, depth: usize, place: &mut Place) -> Result<Value, Broken> {
+    match place {
+        Place::Body(VALUES_MAX) => return Err(Broken("A body has too many values")),
+        Place::Body(count) => *count += 1,
+        Place::Properties => {}
+    }
     Ok(match from.byte()? {
         NULL => Value::Void,
         BOOLEAN => Value::Bool(from.bool()?),
         BYTE => Value::I8(from.byte()? as i8),
+        CHAR if matches!(place, Place::Body(_)) => Value::U16(from.0.try_get_u16()?),
         CHAR => Value::text(String::from_utf16_lossy(&[from.0.try_get_u16()?])),
         SHORT => Value::I16(from.0.try_get_i16()?),
         INT => Value::I32(from.int()?),
@@ -49,33 +94,38 @@ fn read_value(from: &mut Reader, depth: usize) -> Result<Value, Broken> {
         BIG_STRING => Value::Text(text::to_utf8(from.sized()?)),
         BYTES => Value::Binary(from.sized()?),
         MAP | LIST if depth >= DEPTH_MAX => return Err(TOO_DEEP),
-        MAP => Value::Table(read_map(from, depth + 1)?),
-        LIST => {
-            Value::Array((0..from.int()?).map(|_| read_value(from, depth + 1)).collect::<Result<_, _>>()?)
-        }
+        MAP => Value::Table(read_map(from, depth + 1, place)?),
+        LIST => Value::Array(
+            (0..from.int()?).map(|_| read_value(from, depth + 1, place)).collect::<Result<_, _>>()?,
+        ),
         _ => return Err(Broken("A property has an unknown type")),
     })
 }
 
 pub(crate) fn write(to: &mut Writer, table: &Table) {
+    write_map(to, table, &Place::Properties);
+}
+
+fn write_map(to: &mut Writer, table: &Table, place: &Place) {
     to.int(table.0.len() as i32);
     for (name, value) in &table.0 {
-        write_value(to.utf(name), value);
+        write_value(to.utf(name), value, place);
     }
 }
 
-fn write_value(to: &mut Writer, value: &Value) {
+fn write_value(to: &mut Writer, value: &Value, place: &Place) {
     match (value, fields::operand(value)) {
         (Value::Text(text), _) if text.len() <= STRING_BYTES_MAX => _ = to.byte(STRING).utf(text),
         (Value::Text(text), _) => {
             to.byte(BIG_STRING).sized(|to| to.0.put_slice(&text::to_modified(text)));
         }
         (Value::Binary(bytes), _) => _ = to.byte(BYTES).sized(|to| to.0.put_slice(bytes)),
-        (Value::Table(table), _) => write(to.byte(MAP), table),
+        (Value::Table(table), _) => write_map(to.byte(MAP), table, place),
         (Value::Array(values), _) => {
             to.byte(LIST).int(values.len() as i32);
-            values.iter().for_each(|value| write_value(to, value));
+            values.iter().for_each(|value| write_value(to, value, place));
         }
+        (Value::U16(unit), _) if matches!(place, Place::Body(_)) => to.byte(CHAR).0.put_u16(*unit),
         (_, Operand::Bool(is)) => to.byte(BOOLEAN).0.put_u8(is.into()),
         (_, Operand::Byte(n)) => to.byte(BYTE).0.put_i8(n),
         (_, Operand::Short(n)) => to.byte(SHORT).0.put_i16(n),

@@ -27,6 +27,8 @@ pub struct Peer {
     pub kind: ProtocolKind,
     /// If it speaks STOMP, it does so in RabbitMQ's dialect instead of ActiveMQ's.
     pub has_rabbitmq_dialect: bool,
+    /// If it speaks AMQP, that is version 1.0 in ActiveMQ's dialect.
+    pub has_activemq_dialect: bool,
     /// The host reports the client's end in any case, so AMQP and STOMP need no heartbeats.
     pub is_in_process: bool,
     /// It is `tabmq/jobs`, whatever `kind` says.
@@ -35,7 +37,13 @@ pub struct Peer {
 
 impl From<ProtocolKind> for Peer {
     fn from(kind: ProtocolKind) -> Self {
-        Self { kind, has_rabbitmq_dialect: false, is_in_process: false, is_for_jobs: false }
+        Self {
+            kind,
+            has_rabbitmq_dialect: false,
+            has_activemq_dialect: false,
+            is_in_process: false,
+            is_for_jobs: false,
+        }
     }
 }
 
@@ -74,6 +82,9 @@ impl Protocol {
     pub fn new(now: Instant, id: ConnectionId, name: String, peer: Peer) -> Self {
         let wire: Box<dyn Wire> = match peer.kind {
             _ if peer.is_for_jobs => return Self::Jobs(Box::new(jobs::Connection::new(id, name))),
+            ProtocolKind::Amqp if peer.has_activemq_dialect => {
+                Box::new(tabmq_amqp1::ActiveMq::new(peer.is_in_process))
+            }
             ProtocolKind::Amqp => {
                 let mut amqp = tabmq_amqp::Connection::new(now, id, name.clone());
                 let is_in_process = peer.is_in_process;

@@ -164,7 +164,7 @@ impl QueueServer {
     }
 
     /// A client has connected. `name` is the connection's in the management API. `protocol`: `amqp`, `stomp`,
-    /// `rabbitmq-stomp`, `openwire` or `jobs`.
+    /// `rabbitmq-stomp`, `openwire`, `activemq-amqp` or `jobs`.
     pub fn accepted(&mut self, now: f64, socket: u32, name: String, protocol: &str, is_in_process: bool) {
         let mut peer = Peer::from(match protocol {
             "stomp" | "rabbitmq-stomp" => ProtocolKind::Stomp,
@@ -172,6 +172,7 @@ impl QueueServer {
             _ => ProtocolKind::Amqp,
         });
         peer.has_rabbitmq_dialect = protocol == "rabbitmq-stomp";
+        peer.has_activemq_dialect = protocol == "activemq-amqp";
         peer.is_for_jobs = protocol == "jobs";
         peer.is_in_process = is_in_process;
         self.server.accept(instant(now), SocketId(socket), name, peer);

@@ -57,7 +57,7 @@ impl Endpoint {
     }
 
     /// Ends a link because of its client's mistake.
-    pub(super) fn fail(&mut self, link: LinkId, error: &Error, socket: &mut Socket) {
+    pub fn fail(&mut self, link: LinkId, error: &Error, socket: &mut Socket) {
         self.detach(link, Some(error), socket);
         self.requests.push_back(Request::Detach { link, is_closed: false });
     }

@@ -3,10 +3,11 @@
 use std::ops::RangeInclusive;
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Duration, Instant};
+use tabmq_base::time::{Dated, Duration, Instant};
 use tabmq_queues::jms::{Address, AddressKind, Release, SubscriberSpec, fields};
 use tabmq_queues::{ConsumerId, Delivery, DeliveryId, Queues, SessionId, Value};
 
+use super::links::Credit;
 use super::{Client, ConsumerNumber, Context, Dispatch, Event, control};
 use crate::limits::PREFETCH_MAX;
 use crate::{Error, JmsMessage};
@@ -41,6 +42,8 @@ pub(super) struct Consumer {
     pub has_ended: bool,
     /// Set while a pull waits: until when.
     pub pull: Option<Instant>,
+    /// Of a link. Its `pull` is a drain, which asks for all of this.
+    pub credit: Option<Credit>,
     /// For a listing of schedules: where the messages go, and the due times that are asked for.
     pub forwards: Option<(Address, RangeInclusive<Instant>)>,
 }
@@ -56,6 +59,7 @@ impl Consumer {
             is_started: false,
             has_ended: false,
             pull: None,
+            credit: None,
             forwards: None,
         }
     }
@@ -154,12 +158,18 @@ impl Client {
             let session = self.session(number);
             let Some(consumer) = self.consumers.get_mut(&number) else { continue };
             let credit = context.queues.credit(session);
+            let is_on_its_way = match &consumer.credit {
+                Some(link) if link.left == 0 => continue,
+                Some(link) => link.awaits_deliveries(session, context.queues),
+                None => credit <= 0,
+            };
             consumer.pull =
-                (credit <= 0 || context.queues.is_searching(session)).then_some(context.now + SEARCH_POLL);
+                (is_on_its_way || context.queues.is_searching(session)).then_some(context.now + SEARCH_POLL);
             match consumer.pull {
                 Some(again) => drop(self.pulls.insert((again, number))),
                 None => {
-                    context.queues.add_credit(session, -1);
+                    let asked = consumer.credit.as_mut().map_or(1, |link| std::mem::take(&mut link.left));
+                    context.queues.add_credit(session, -i64::from(asked));
                     self.events.push_back(Event::Nothing(number));
                 }
             }
@@ -178,7 +188,13 @@ impl Client {
     }
 
     pub(super) fn deliver(&mut self, number: ConsumerNumber, delivery: Delivery, context: &mut Context) {
+        let session = self.session(number);
         let Some(consumer) = self.consumers.get_mut(&number) else { return };
+        let admitted = match &mut consumer.credit {
+            Some(credit) => credit.admit(session, delivery, context.queues),
+            None => Some(delivery),
+        };
+        let Some(delivery) = admitted else { return };
         let mut message = JmsMessage::of(&delivery.message, delivery.message_id);
         let sent_to = || Address::of(&delivery.message);
         if let Some((to, due)) = &consumer.forwards {
@@ -205,7 +221,8 @@ impl Client {
         if destination.virtual_topic().is_some() && message.original_destination.is_empty() {
             message.original_destination.extend(Some(sent_to()).filter(|it| it.kind == AddressKind::Topic));
         }
-        let was_pulled = consumer.pull.take().is_some_and(|until| self.pulls.remove(&(until, number)));
+        let was_pulled = consumer.credit.is_some()
+            || consumer.pull.take().is_some_and(|until| self.pulls.remove(&(until, number)));
         self.last_sequence += 1;
         if !consumer.spec.no_ack {
             let unacked =
@@ -216,7 +233,7 @@ impl Client {
             message.properties.set(fields::TRACE_ID, id.clone());
         }
         let redeliveries = delivery.extra_headers.get(fields::RETURNS).and_then(Value::as_integer);
-        self.events.push_back(Event::Message(Box::new(Dispatch {
+        let mut dispatch = Box::new(Dispatch {
             consumer: number,
             sequence: self.last_sequence,
             destination,
@@ -224,7 +241,11 @@ impl Client {
             number: delivery.message_id.0,
             redeliveries: redeliveries.unwrap_or(0) as u32,
             is_first_of_group: delivery.extra_headers.get(fields::FIRST_OF_GROUP).is_some(),
-        })));
+        });
+        if let Some(encode) = self.encode {
+            dispatch.message.body = encode(&dispatch, &delivery.message, context.queues.date());
+        }
+        self.events.push_back(Event::Message(dispatch));
     }
 
     /// A browser has ended in one queue, or a consumer's queue was deleted.

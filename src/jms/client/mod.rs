@@ -5,6 +5,7 @@
 mod answers;
 mod consume;
 mod destinations;
+mod links;
 mod send;
 mod settle;
 mod subscribe;
@@ -23,6 +24,7 @@ use crate::limits::NAME_BYTES_MAX;
 use crate::{Broker, Error, Exception, JmsMessage};
 use answers::Answers;
 use consume::Consumer;
+pub use links::{Encode, Linked};
 pub use send::Sending;
 use settle::Transaction;
 pub use settle::Verdict;
@@ -97,6 +99,8 @@ pub struct Client {
     has_logged_in: bool,
     /// Those of its port, until one of them has given the right password.
     pub(crate) port_users: Option<PortUsers>,
+    /// Set for a client of AMQP 1.0.
+    pub(crate) encode: Option<Encode>,
     consumers: SortedMap<ConsumerNumber, Consumer>,
     last_consumer: ConsumerNumber,
     last_sequence: u64,
@@ -130,6 +134,7 @@ impl Client {
             client_id: None,
             has_logged_in: false,
             port_users: None,
+            encode: None,
             consumers: SortedMap::new(),
             last_consumer: 0,
             last_sequence: 0,

@@ -43,6 +43,16 @@ impl Client {
         transaction: Option<&[u8]>,
         context: &mut Context,
     ) -> Result<(), Error> {
+        self.send_completed(sending, transaction, &|_| Ok(()), context)
+    }
+
+    pub(super) fn send_completed(
+        &mut self,
+        sending: Sending,
+        transaction: Option<&[u8]>,
+        complete: &dyn Fn(&mut Message) -> Result<(), Error>,
+        context: &mut Context,
+    ) -> Result<(), Error> {
         self.logged_in()?;
         let Sending { to, mut message, bytes, producer } = sending;
         check_parts(&to)?;
@@ -53,7 +63,8 @@ impl Client {
             }
             message.original_destination = to.clone();
         }
-        let message = message.into_message()?;
+        let mut message = message.into_message()?;
+        complete(&mut message)?;
         if to[0].name.eq_ignore_ascii_case(SCHEDULER_MANAGEMENT) {
             return self.manage_schedules(&message, context);
         }

@@ -135,6 +135,7 @@ fn field<'a>(message: &'a Message, returns: u32, name: &str) -> Operand<'a> {
         "JMSRedelivered" => Operand::Bool(returns > 0),
         "JMSXDeliveryCount" => Operand::Int(returns.saturating_add(1) as i32),
         GROUP_SEQUENCE => Operand::Int(integer(message, name).unwrap_or(0) as i32),
+        crate::amqp1::SECTIONS => Operand::Null,
         _ => message.header(name).map_or(Operand::Null, operand),
     }
 }

@@ -17,7 +17,7 @@ use tabmq_selector::Selector;
 pub use address::{Address, AddressKind};
 pub use budget::SelectorBudget;
 
-use crate::{Error, ErrorKind, Message, Name, Table, Value};
+use crate::{DeliveryId, Error, ErrorKind, Message, Name, Queues, SessionId, Table, Value};
 
 /// The virtual host of all destinations, unless they have their own.
 pub const VHOST: &str = "/";
@@ -110,6 +110,11 @@ impl Filter {
 pub fn parse_selector(text: &str) -> Result<Option<Selector>, Error> {
     Selector::parse(text)
         .map_err(|why| ErrorKind::PreconditionFailed.because(format!("Invalid selector: {}", why.0)))
+}
+
+/// Returns deliveries to their queues without counting them as delivered. `were_sent` is only for the events.
+pub fn give_back(queues: &mut Queues, session: SessionId, deliveries: &[DeliveryId], were_sent: bool) {
+    queues.return_unseen(session, deliveries, were_sent);
 }
 
 /// The state that JMS adds to the queues.

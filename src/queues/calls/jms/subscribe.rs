@@ -128,6 +128,17 @@ impl Queues {
         self.run();
     }
 
+    pub(crate) fn return_unseen(&mut self, session: SessionId, deliveries: &[DeliveryId], were_sent: bool) {
+        for delivery in deliveries {
+            if let Some(held) = self.take_delivery(session, *delivery)
+                && let Some(entry) = self.take_entry(held.queue, held.message)
+            {
+                self.make_ready(held.queue, entry, were_sent);
+            }
+        }
+        self.run();
+    }
+
     /// Gives the others what a consumer that has ended had for itself.
     pub(in crate::calls) fn pass_on(&mut self, id: ConsumerId, consumer: &Consumer) {
         let Some(queue) = self.queues.get_mut(&consumer.queue) else { return };

@@ -1,0 +1,225 @@
+//! What a link stands for: its addresses, its filters, and the subscription or temporary destination that ends with it.
+
+use bytes::Bytes;
+use tabmq_jms::{Address, AddressKind, Client, ConsumerNumber, Context, Linked, Subscription};
+use tabmq_queues::Queues;
+
+use super::server::ActiveMq;
+use crate::endpoint::LinkId;
+use crate::error::{Condition, Error};
+use crate::performatives::{Attach, Outcome, Terminus};
+use crate::types::{Fields, Value, code};
+
+/// The filters, each with its two descriptors.
+const SELECTOR: (u64, &str) = (0x468c_0000_0004, "apache.org:selector-filter:string");
+const NO_LOCAL: (u64, &str) = (0x468c_0000_0003, "apache.org:no-local-filter:list");
+
+#[derive(Debug, Clone)]
+pub struct Link {
+    pub role: Role,
+    /// The destination that was made for it.
+    temporary: Option<Address>,
+}
+
+#[derive(Debug, Clone)]
+pub enum Role {
+    /// Without a destination, each message names its own.
+    Producer(Option<Vec<Address>>),
+    Consumer(Consumer),
+    /// With its open transactions.
+    Coordinator(Vec<Bytes>),
+}
+
+#[derive(Debug, Clone)]
+pub struct Consumer {
+    pub number: ConsumerNumber,
+    pub is_presettled: bool,
+    pub default_outcome: Outcome,
+    /// The name of its durable subscription.
+    durable: Option<String>,
+}
+
+impl ActiveMq {
+    /// Changes `attach` to its answer.
+    pub(super) fn attach(
+        &mut self,
+        id: LinkId,
+        attach: &mut Attach,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Result<(), Error> {
+        let terminus = if attach.is_receiver { &mut attach.source } else { &mut attach.target };
+        let dynamic = terminus.as_mut().filter(|terminus| terminus.is_dynamic());
+        let temporary = dynamic.map(|terminus| add_temporary(terminus, client, context)).transpose()?;
+        let role = match attach.is_receiver {
+            true => subscribe(attach, client, context).map(Role::Consumer),
+            false => role_of_target(attach.target.as_ref(), client, context),
+        };
+        let role = role.inspect_err(|_| remove_temporary(temporary.as_ref(), client, context))?;
+        if let Role::Consumer(consumer) = &role {
+            self.consumers.insert(consumer.number, id);
+        }
+        self.links.insert(id, Link { role, temporary });
+        Ok(())
+    }
+
+    pub(super) fn detach(
+        &mut self,
+        id: LinkId,
+        is_closed: bool,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Result<(), tabmq_jms::Error> {
+        let Some(Link { role, temporary }) = self.links.remove(&id) else { return Ok(()) };
+        match role {
+            Role::Producer(_) => {}
+            Role::Coordinator(transactions) => {
+                transactions.iter().try_for_each(|name| client.discharge(name, false, context))?;
+            }
+            Role::Consumer(Consumer { number, durable, .. }) => {
+                self.consumers.remove(&number);
+                // As in ActiveMQ, the end of a session counts its messages as delivered, and a detach does not.
+                client.detach(number, !self.endpoint.has_link(id), context);
+                if let Some((name, client_id)) =
+                    durable.filter(|_| is_closed).zip(client.client_id().cloned())
+                {
+                    client.remove_subscription(&client_id, &name, context)?;
+                }
+            }
+        }
+        remove_temporary(temporary.as_ref(), client, context);
+        Ok(())
+    }
+}
+
+/// The parts of a destination, and its options. A name without a prefix has the kind of the first, or is a queue.
+pub fn parse_address(text: &str) -> (Vec<Address>, &str) {
+    let (names, options) = text.split_once('?').unwrap_or((text, ""));
+    (Address::parse_list(names, Address::parse(names, AddressKind::Queue).kind), options)
+}
+
+fn add_temporary(
+    terminus: &mut Terminus,
+    client: &mut Client,
+    context: &mut Context,
+) -> Result<Address, Error> {
+    let kind = if terminus.has_capability("temporary-topic") {
+        AddressKind::TempTopic
+    } else {
+        AddressKind::TempQueue
+    };
+    let address = Address { kind, name: context.queues.new_jms_id().into() };
+    client.add_destination(&address, context)?;
+    terminus.set_address(&address.to_string());
+    Ok(address)
+}
+
+/// One that still has a consumer stays until its connection ends, as in ActiveMQ.
+fn remove_temporary(address: Option<&Address>, client: &mut Client, context: &mut Context) {
+    address.map(|address| client.remove_destination(address, context));
+}
+
+fn role_of_target(
+    target: Option<&Terminus>,
+    client: &mut Client,
+    context: &mut Context,
+) -> Result<Role, Error> {
+    let target = target.ok_or_else(|| Condition::INVALID_FIELD.because("target not set"))?;
+    if target.is_coordinator() {
+        return match target.has_capability("amqp:distributed-transactions") {
+            true => Err(Condition::NOT_IMPLEMENTED.because(super::transfers::NO_XA)),
+            false => Ok(Role::Coordinator(Vec::new())),
+        };
+    }
+    let to = target.address()?.filter(|address| !address.is_empty()).map(|address| parse_address(address).0);
+    to.as_ref().map(|to| client.use_destinations(to, context)).transpose()?;
+    Ok(Role::Producer(to))
+}
+
+fn subscribe(attach: &mut Attach, client: &mut Client, context: &mut Context) -> Result<Consumer, Error> {
+    let source = match attach.source.take() {
+        Some(source) => source,
+        None => stored_source(&attach.name, client, context.queues)?,
+    };
+    let source = attach.source.insert(source);
+    if source.has_capability("shared") {
+        return Err(
+            Condition::NOT_IMPLEMENTED.because("shared subscriptions are not supported; use a virtual topic")
+        );
+    }
+    let address = source.address()?.filter(|address| !address.is_empty());
+    let (from, options) =
+        parse_address(address.ok_or_else(|| Condition::INVALID_FIELD.because("source address not set"))?);
+    let is_queue = from.iter().all(|part| part.kind.is_queue());
+    let durable = (source.is_durable() && !is_queue).then(|| attach.name.clone());
+    let mut asked = Subscription {
+        tag: attach.name.clone().into(),
+        from,
+        is_browser: source.copies() && is_queue,
+        durable: durable.clone(),
+        ..Subscription::default()
+    };
+    read_options(options, &mut asked, context.queues)?;
+    read_filters(source, &mut asked)?;
+    let default_outcome = source.default_outcome()?.unwrap_or(Outcome::Released);
+    let number = client.subscribe(asked, context)?;
+    Ok(Consumer { number, is_presettled: attach.is_presettled, default_outcome, durable })
+}
+
+/// Options such as `?consumer.exclusive=true`.
+fn read_options(options: &str, asked: &mut Subscription, queues: &mut Queues) -> Result<(), Error> {
+    for option in options.split('&').filter_map(|option| option.strip_prefix("consumer.")) {
+        let wrong =
+            || Condition::INVALID_FIELD.because(format!("the option consumer.{option} is not supported"));
+        match option.split_once('=').ok_or_else(wrong)? {
+            ("exclusive", value) => asked.is_exclusive = value.eq_ignore_ascii_case("true"),
+            ("priority", value) => asked.priority = value.parse().map_err(|_| wrong())?,
+            // ActiveMQ replaces them too.
+            ("prefetchSize" | "dispatchAsync" | "noLocal" | "selector", _) => {}
+            (name @ ("retroactive" | "maximumPendingMessageLimit"), _) => {
+                queues.ignore_setting(tabmq_queues::audit::Place::OpenWire, name, &"an AMQP 1.0 consumer");
+            }
+            _ => return Err(wrong()),
+        }
+    }
+    Ok(())
+}
+
+/// Leaves the filters that are in effect.
+fn read_filters(source: &mut Terminus, asked: &mut Subscription) -> Result<(), Error> {
+    let find = |(number, symbol): (u64, &str)| {
+        source.filters().entries().iter().find_map(|entry| {
+            let Value::Described(filter) = &entry.1 else { return None };
+            (filter.0 == Value::Ulong(number) || filter.0.as_str() == Some(symbol))
+                .then_some((entry, &filter.1))
+        })
+    };
+    let (selector, no_local) = (find(SELECTOR), find(NO_LOCAL));
+    if let Some((_, text)) = selector {
+        let text =
+            text.as_str().ok_or_else(|| Condition::INVALID_FIELD.because("a selector must be a string"))?;
+        asked.selector = text.to_owned();
+    }
+    asked.no_local = no_local.is_some();
+    source.set_filters([selector, no_local].into_iter().flatten().map(|(entry, _)| entry.clone()).collect());
+    Ok(())
+}
+
+/// A link without a source resumes the durable subscription of its name. Qpid JMS closes such a link to unsubscribe.
+fn stored_source(name: &str, client: &Client, queues: &Queues) -> Result<Terminus, Error> {
+    let missing = || Condition::new("not-found").because(format!("Unknown subscription link: {name}"));
+    let Subscription { from, selector, no_local, .. } =
+        client.subscription(name, queues).ok_or_else(missing)?;
+    let mut source = Terminus(Fields::new(code::SOURCE));
+    source.set_address(&Address::list(&from));
+    // Its durability, its expiry policy and its distribution mode.
+    for (index, value) in [(1, Value::Uint(2)), (2, Value::symbol("never")), (6, Value::symbol("copy"))] {
+        source.0.set(index, value);
+    }
+    let filters = [(SELECTOR, &*selector), (NO_LOCAL, if no_local { "NoLocalFilter{}" } else { "" })];
+    let filters = filters.into_iter().filter(|(_, text)| !text.is_empty());
+    let filter =
+        |((number, name), text)| (Value::symbol(name), Value::described(number, Value::string(text)));
+    source.set_filters(filters.map(filter).collect());
+    Ok(source)
+}

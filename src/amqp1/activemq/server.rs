@@ -1,0 +1,270 @@
+//! The server's side: the login, each request of the endpoint, and the answers, which leave in order after their commits.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use tabmq_base::sorted::SortedMap;
+use tabmq_jms::limits::BODY_BYTES_MAX;
+use tabmq_jms::{
+    ACTIVEMQ_VERSION, Client, ConsumerNumber, Context, Dispatch, Event, Exception, Linked, Login, Progress,
+    Verdict, Wire, authenticate,
+};
+
+use super::links::{Link, Role};
+use super::outbound;
+use crate::endpoint::{Endpoint, LinkId, Offer, Request, Socket};
+use crate::error::{Condition, Error};
+use crate::frame::HEARTBEAT;
+use crate::performatives::{Attach, Open};
+use crate::types::{Fields, Value, code};
+
+/// The most bytes of a message with all its sections, and of what the queues keep of it.
+pub(super) const MESSAGE_BYTES_MAX: usize = BODY_BYTES_MAX + (256 << 10);
+pub(super) const INTERNAL_ERROR: Condition = Condition::new("internal-error");
+
+/// What is to be sent when the JMS client has answered.
+#[derive(Debug, Clone)]
+pub(super) enum Reply {
+    Attach(LinkId, Box<Attach>),
+    /// The delivery's id unless it is settled, and its state if all is well.
+    Transfer(LinkId, Option<u32>, Value),
+    Detach(LinkId),
+    Close,
+}
+
+/// The state of one connection.
+#[derive(Debug, Clone)]
+pub struct ActiveMq {
+    pub(super) endpoint: Endpoint,
+    user: String,
+    /// What `Socket::is_blocked` was at the last `read`.
+    was_blocked: bool,
+    replies: VecDeque<Reply>,
+    pub(super) links: SortedMap<LinkId, Link>,
+    pub(super) consumers: SortedMap<ConsumerNumber, LinkId>,
+    /// The messages that the server itself is to settle: the sequence number, and whether it was sent.
+    own_settlements: Vec<(ConsumerNumber, u64, bool)>,
+    pub(super) last_transaction: u64,
+}
+
+impl ActiveMq {
+    /// `is_in_process`: the host reports the client's end, so it may be silent for any time.
+    pub fn new(is_in_process: bool) -> Self {
+        let offer = Offer {
+            channel_max: 32_767,
+            handle_max: 65_535,
+            message_bytes_max: MESSAGE_BYTES_MAX,
+            is_in_process,
+        };
+        Self {
+            endpoint: Endpoint::new(offer),
+            user: String::new(),
+            was_blocked: false,
+            replies: VecDeque::new(),
+            links: SortedMap::new(),
+            consumers: SortedMap::new(),
+            own_settlements: Vec::new(),
+            last_transaction: 0,
+        }
+    }
+
+    /// Ends a request of the JMS client.
+    pub(super) fn answer(
+        &mut self,
+        reply: Reply,
+        result: Result<(), tabmq_jms::Error>,
+        client: &mut Client,
+        context: &mut Context,
+    ) {
+        if client.end_request(result, context) {
+            self.replies.push_back(reply);
+        }
+    }
+
+    fn handle(&mut self, request: Request, socket: &mut Socket, client: &mut Client, context: &mut Context) {
+        client.begin_request(true);
+        match request {
+            Request::Login(login) => {
+                let (user, password) = login.unzip();
+                let result =
+                    authenticate(client, context.queues, user.as_deref(), &password.unwrap_or_default());
+                self.user = user.unwrap_or_default();
+                self.endpoint.answer_login(context.now, result.is_ok(), socket);
+            }
+            Request::Open(open) => self.open(open, socket, client, context),
+            Request::Attach(id, mut attach) => match self.attach(id, &mut attach, client, context) {
+                Ok(()) => self.answer(Reply::Attach(id, attach), Ok(()), client, context),
+                Err(error) => self.endpoint.detach(id, Some(&error), socket),
+            },
+            Request::Message { link, id, transaction, payload } => {
+                self.transfer(link, id, transaction, payload, client, context);
+            }
+            Request::Credit(id) => self.pass_credit(id, client, context),
+            Request::Settled(id, sequences, state) => self.settle(id, &sequences, state, client, context),
+            Request::Detach { link, is_closed } => {
+                let result = self.detach(link, is_closed, client, context);
+                self.answer(Reply::Detach(link), result, client, context);
+            }
+            Request::Close => {
+                client.close(context);
+                self.answer(Reply::Close, Ok(()), client, context);
+            }
+        }
+    }
+
+    fn open(&mut self, open: Open, socket: &mut Socket, client: &mut Client, context: &mut Context) {
+        let client_id =
+            if open.container_id.is_empty() { context.queues.new_jms_id() } else { open.container_id };
+        let login =
+            Login { protocol: "AMQP 1-0", client_id, user: std::mem::take(&mut self.user), token: None };
+        if let Err(tabmq_jms::Error { exception, text }) = client.connect(login, context) {
+            let error = match exception {
+                Exception::InvalidClientId => Condition::INVALID_FIELD
+                    .because(text)
+                    .with_info("invalid-field", Value::symbol("container-id")),
+                _ => Condition::ILLEGAL_STATE.because(text),
+            };
+            return self.endpoint.close(Some(&error), socket);
+        }
+        let properties = [
+            ("product", "ActiveMQ"),
+            ("version", ACTIVEMQ_VERSION),
+            ("platform", "tabmq"),
+            ("queue-prefix", "queue://"),
+            ("topic-prefix", "topic://"),
+        ];
+        let properties = properties.iter().map(|(name, text)| (Value::symbol(name), Value::string(text)));
+        self.endpoint.open(&["ANONYMOUS-RELAY", "DELAYED_DELIVERY"], properties.collect(), socket);
+    }
+
+    fn pass_credit(&self, id: LinkId, client: &mut Client, context: &mut Context) {
+        if let Some(Link { role: Role::Consumer(consumer), .. }) = self.links.get(&id) {
+            client.set_credit(
+                consumer.number,
+                self.endpoint.credit(id),
+                self.endpoint.is_draining(id),
+                context,
+            );
+        }
+    }
+
+    fn settle_own(&mut self, client: &mut Client, context: &mut Context) {
+        for (number, sequence, was_sent) in std::mem::take(&mut self.own_settlements) {
+            if was_sent {
+                // Only a transaction can refuse it.
+                client.settle(number, sequence..=sequence, Verdict::Ack, None, context).ok();
+            } else if let Some(&id) = self.consumers.get(&number) {
+                client.set_credit(number, 0, false, context);
+                client.release(number, &[sequence], false, context);
+                self.pass_credit(id, client, context);
+            }
+        }
+    }
+
+    fn dispatch(&mut self, dispatch: Dispatch, socket: &mut Socket) {
+        let Dispatch { consumer: number, sequence, message, .. } = dispatch;
+        let Some(&id) = self.consumers.get(&number) else { return };
+        let Some(Link { role: Role::Consumer(consumer), .. }) = self.links.get(&id) else { return };
+        let token = (!consumer.is_presettled).then_some(sequence);
+        let was_sent = self.endpoint.send(id, token, message.body, socket);
+        if token.is_none() || !was_sent {
+            self.own_settlements.push((number, sequence, was_sent));
+        }
+    }
+
+    fn reply(&mut self, reply: Reply, result: Result<(), tabmq_jms::Error>, socket: &mut Socket) {
+        match (reply, result) {
+            (Reply::Attach(id, attach), _) => {
+                // A commit must get through while publishers are blocked, since its acks make room.
+                let is_coordinator = attach.target.as_ref().is_some_and(|target| target.is_coordinator());
+                self.endpoint.accept(id, *attach, is_coordinator, socket);
+            }
+            (Reply::Transfer(link, Some(id), state), Ok(())) => self.endpoint.settle(link, id, state, socket),
+            (Reply::Transfer(link, Some(id), _), Err(error)) => {
+                self.endpoint.settle(link, id, rejection(error), socket);
+            }
+            // A requester that has gone must not end the link of all replies.
+            (Reply::Transfer(link, None, _), Err(error))
+                if error.exception != Exception::DestinationDoesNotExist =>
+            {
+                self.endpoint.fail(link, &error.into(), socket);
+            }
+            (Reply::Transfer(..), _) => {}
+            (Reply::Detach(id), result) => {
+                self.endpoint.detach(id, result.err().map(Error::from).as_ref(), socket)
+            }
+            (Reply::Close, _) => self.endpoint.close(None, socket),
+        }
+    }
+}
+
+impl Wire for ActiveMq {
+    /// While publishers are blocked, it reads on and withholds their credit, since acks share the socket.
+    fn read(&mut self, socket: &mut Socket, client: &mut Client, context: &mut Context) -> Progress {
+        client.use_links(outbound::encode);
+        if std::mem::replace(&mut self.was_blocked, socket.is_blocked) && !socket.is_blocked {
+            self.endpoint.unblock(socket);
+        }
+        if !self.own_settlements.is_empty() {
+            self.settle_own(client, context);
+            return Progress::Handled;
+        }
+        let mut next = self.endpoint.pop_request();
+        if next.is_none() && !self.endpoint.read(context.now, socket) {
+            return Progress::Incomplete;
+        }
+        // One at a time, so that its events are written before the next one looks at a link's credit. But no call follows a close.
+        while let Some(request) = next.take().or_else(|| self.endpoint.pop_request()) {
+            self.handle(request, socket, client, context);
+            if socket.is_open() {
+                break;
+            }
+        }
+        Progress::Handled
+    }
+
+    fn event(&mut self, event: Event, socket: &mut Socket) {
+        match event {
+            Event::Message(dispatch) => self.dispatch(*dispatch, socket),
+            Event::Nothing(number) => {
+                if let Some(&id) = self.consumers.get(&number) {
+                    self.endpoint.drained(id, socket);
+                }
+            }
+            Event::Answer(result) => {
+                if let Some(reply) = self.replies.pop_front() {
+                    self.reply(reply, result, socket);
+                }
+            }
+            Event::Closed(reason) => {
+                self.endpoint.close(Some(&Condition::new("connection:forced").because(reason)), socket);
+            }
+        }
+    }
+
+    fn heartbeat(&self, to: &mut Vec<u8>) {
+        to.extend_from_slice(&HEARTBEAT);
+    }
+}
+
+impl From<tabmq_jms::Error> for Error {
+    fn from(error: tabmq_jms::Error) -> Self {
+        match error.exception {
+            Exception::InvalidSelector => Condition::INVALID_FIELD,
+            Exception::ResourceAllocation => Condition::RESOURCE_LIMIT_EXCEEDED,
+            Exception::TransactionRolledBack => Condition::new("transaction:rollback"),
+            _ => INTERNAL_ERROR,
+        }
+        .because(error.text)
+    }
+}
+
+/// For most refusals of a message ActiveMQ has the condition `failed`, without a prefix.
+fn rejection(error: tabmq_jms::Error) -> Value {
+    let error = Error::from(error);
+    let mut fields = Fields::of(error.to_value()).ok().flatten().unwrap_or(Fields::new(code::ERROR));
+    if error.condition == INTERNAL_ERROR {
+        fields.set(0, Value::Symbol(Bytes::from_static(b"failed")));
+    }
+    Value::composite(code::REJECTED, vec![fields.into_value()])
+}

@@ -1,0 +1,128 @@
+//! A client's messages, its requests to the coordinator, and its outcomes.
+
+use bytes::Bytes;
+use tabmq_base::time::Dated;
+use tabmq_jms::{Address, Client, Context, Error, Linked, Sending, Verdict};
+
+use super::inbound::{self, malformed};
+use super::links::{Link, Role, parse_address};
+use super::server::{ActiveMq, Reply};
+use crate::endpoint::LinkId;
+use crate::performatives::{Outcome, State, accepted};
+use crate::sections::{Sections, property};
+use crate::types::{Fields, Value, code};
+
+pub const NO_XA: &str = "XA transactions are not supported by tabmq; use a local transaction";
+
+impl ActiveMq {
+    pub(super) fn transfer(
+        &mut self,
+        link: LinkId,
+        id: Option<u32>,
+        transaction: Option<Bytes>,
+        payload: Bytes,
+        client: &mut Client,
+        context: &mut Context,
+    ) {
+        let Some(Link { role, .. }) = self.links.get_mut(&link) else { return };
+        client.begin_request(id.is_some());
+        let result = Sections::read(payload).map_err(malformed).and_then(|sections| match role {
+            Role::Producer(to) => send(to.clone(), &sections, transaction.as_ref(), client, context),
+            Role::Coordinator(open) => {
+                coordinate(&sections, open, &mut self.last_transaction, client, context)
+            }
+            Role::Consumer(_) => Err(Error::new("A receiver can't send")),
+        });
+        if let (Err(error), Some(name), None) = (&result, &transaction, id) {
+            client.fail_transaction(name, error);
+        }
+        let state = result.clone().unwrap_or_default();
+        self.answer(Reply::Transfer(link, id, state), result.map(drop), client, context);
+    }
+
+    pub(super) fn settle(
+        &self,
+        id: LinkId,
+        sequences: &[u64],
+        state: State,
+        client: &mut Client,
+        context: &mut Context,
+    ) {
+        let Some(Link { role: Role::Consumer(consumer), .. }) = self.links.get(&id) else { return };
+        let (number, transaction) = (consumer.number, state.transaction.as_deref());
+        let verdict = match state.outcome.unwrap_or_else(|| consumer.default_outcome.clone()) {
+            Outcome::Accepted => Verdict::Ack,
+            Outcome::Rejected(cause) => Verdict::Reject(cause.map(Bytes::from)),
+            Outcome::Modified { is_undeliverable: true, .. } => Verdict::Reject(None),
+            Outcome::Modified { has_failed, .. } => {
+                return client.release(number, sequences, has_failed, context);
+            }
+            Outcome::Released => return client.release(number, sequences, false, context),
+        };
+        for run in sequences.chunk_by(|one, next| one + 1 == *next) {
+            // Its transaction has ended, or can only be rolled back.
+            if client
+                .settle(number, run[0]..=run[run.len() - 1], verdict.clone(), transaction, context)
+                .is_err()
+            {
+                client.release(number, run, true, context);
+            }
+        }
+    }
+}
+
+/// Returns the delivery's state.
+fn send(
+    to: Option<Vec<Address>>,
+    sections: &Sections,
+    transaction: Option<&Bytes>,
+    client: &mut Client,
+    context: &mut Context,
+) -> Result<Value, Error> {
+    let to = to.or_else(|| Some(parse_address(sections.properties.get(property::TO).as_str()?).0));
+    let to = to.ok_or_else(|| Error::new("Missing to field for message sent to an anonymous producer"))?;
+    let (mut message, cuts) = inbound::read(sections, context.queues.date().as_timestamp())?;
+    if message.id.is_empty() {
+        message.id = context.queues.new_jms_id().into();
+    }
+    let sending = Sending { to, bytes: sections.payload.len() + message.body.len(), message, producer: None };
+    let complete = |message: &mut _| inbound::complete(message, sections, &cuts);
+    client.send_with(sending, transaction.map(|name| &name[..]), &complete, context)?;
+    Ok(match transaction {
+        Some(name) => {
+            Value::composite(code::TRANSACTIONAL_STATE, vec![Value::Binary(name.clone()), accepted()])
+        }
+        None => accepted(),
+    })
+}
+
+/// Declares or discharges a transaction, and returns the delivery's state. `open` has those of the link.
+fn coordinate(
+    sections: &Sections,
+    open: &mut Vec<Bytes>,
+    last: &mut u64,
+    client: &mut Client,
+    context: &mut Context,
+) -> Result<Value, Error> {
+    match sections.value().and_then(Fields::of).map_err(malformed)? {
+        Some(declare) if declare.code == code::DECLARE => {
+            if *declare.get(0) != Value::Null {
+                return Err(Error::new(NO_XA));
+            }
+            *last += 1;
+            let name = Bytes::from(last.to_string());
+            client.begin(&name)?;
+            open.push(name.clone());
+            Ok(Value::composite(code::DECLARED, vec![Value::Binary(name)]))
+        }
+        Some(discharge) if discharge.code == code::DISCHARGE => {
+            let (name, fails) =
+                (discharge.binary(0).map_err(malformed)?, discharge.flag(1).map_err(malformed)?);
+            let at = open.iter().position(|it| it == name);
+            open.swap_remove(at.ok_or_else(|| Error::new("This link has no transaction with that id"))?);
+            client.discharge(name, !fails, context)?;
+            Ok(accepted())
+        }
+        _ => Err(Error::new("The coordinator takes only declare and discharge")),
+    }
+}
