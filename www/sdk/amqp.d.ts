@@ -37,8 +37,8 @@ export interface StompOptions {
   stompDialect?: StompDialect
 }
 
-/** What a connection speaks. 'stomp' is STOMP in ActiveMQ's dialect. */
-export type Protocol = 'amqp' | 'stomp' | 'rabbitmq-stomp' | 'openwire'
+/** What a connection speaks. 'stomp' is STOMP in ActiveMQ's dialect, and 'activemq-amqp' is AMQP 1.0 in that dialect. */
+export type Protocol = 'amqp' | 'stomp' | 'rabbitmq-stomp' | 'openwire' | 'activemq-amqp'
 
 export interface QueuesOptions {
   /** The dialect of each `webSocketFactory` that names none. Ports have their own option. Default: 'activemq'. */

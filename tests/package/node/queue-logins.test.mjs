@@ -14,7 +14,7 @@ import { Stomp, frameOf } from '../../support/stomp.mjs'
 import { DEFINITIONS, client, take } from './queue-tools.mjs'
 
 const users = { app: 'app-secret' }
-const PORTS = { amqpPort: 0, managementPort: 0, stompPort: 0, stompWsPort: 0, openwirePort: 0 }
+const PORTS = { amqpPort: 0, managementPort: 0, stompPort: 0, stompWsPort: 0, openwirePort: 0, activemqAmqpPort: 0 }
 const APP = { login: 'app', passcode: 'app-secret' }
 const definitions = {
   ...DEFINITIONS,
@@ -112,11 +112,13 @@ test('all ports of the queue server have TLS with the certificate', async (t) =>
   assert.equal(Object(await json(response))[0].name, 'orders')
 
   const dial = (/** @type {string} */ url) => connect({ host: '127.0.0.1', port: Number(new URL(url).port), ca })
-  const [stomp, openwire] = [dial(urls.stompUrl), dial(urls.openwireUrl)]
-  defer(t, () => [stomp, openwire].forEach((socket) => socket.destroy()))
+  const [stomp, openwire, qpid] = [urls.stompUrl, urls.openwireUrl, urls.activemqAmqpUrl].map(dial)
+  defer(t, () => [stomp, openwire, qpid].forEach((socket) => socket.destroy()))
   stomp.write(frameOf('CONNECT', APP))
   const [[answer]] = await Promise.all([once(stomp, 'data'), once(openwire, 'secureConnect')])
   assert.match(String(answer), /^CONNECTED/)
+  qpid.write('AMQP\x03\x01\0\0')
+  assert.match(`${urls.activemqAmqpUrl} ${await once(qpid, 'data')}`, /^amqps:.* AMQP.*PLAIN/s)
   for (const [passcode, command] of Object.entries({ 'app-secret': 'CONNECTED', wrong: 'ERROR' })) {
     const socket = new WebSocket(urls.stompWsUrl, 'v12.stomp', { ca })
     await once(socket, 'open')

@@ -5,10 +5,9 @@ import { defer, kafkajs, socketTo, until } from '../../support/node.mjs'
 import { askingAt, start } from './compose/access-tools.mjs'
 import { folderWith, kafka } from './compose/tools.mjs'
 
-test('ACL requests get SECURITY_DISABLED, and a client of AMQP 1.0 gets a hint', async (t) => {
+test("ACL requests get SECURITY_DISABLED, and a client of AMQP 1.0 on OpenWire's port gets a hint", async (t) => {
   const services = {
     k: kafka({}, { ports: ['9092:9092'] }),
-    mq: { image: 'rabbitmq:4', ports: ['5672:5672'] },
     jms: { image: 'apache/activemq-classic', ports: ['61616:61616'] },
   }
   const { at, printed } = await start(t, '--config-file', folderWith(t, { 'compose.yml': { services } }))
@@ -25,8 +24,6 @@ test('ACL requests get SECURITY_DISABLED, and a client of AMQP 1.0 gets a hint',
   const answer = await askingAt(t, broker)(31, 3, `00 03 ${'01 00 01 00 00 01 01 00'.repeat(2)} 00`)
   assert.match(answer.toString('hex'), /^000000000003(0036.+0100)\1(00)$/)
 
-  for (const [port, instead] of Object.entries({ 'mq AMQP': 'AMQP 0-9-1', 'jms OpenWire': 'OpenWire or STOMP' })) {
-    socketTo(at[port]).resume().write('AMQP\x03\x01\0\0')
-    await until(instead, () => printed.err.includes(`speaks AMQP 1.0. Use a client for ${instead}`))
-  }
+  socketTo(at['jms OpenWire']).resume().write('AMQP\x03\x01\0\0')
+  await until('the flag is named', () => /speaks AMQP 1.0 .* with --activemq-amqp-port/.test(printed.err))
 })

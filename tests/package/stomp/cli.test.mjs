@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'
+import { Peer } from '../../clients/amqp1/peer.mjs'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { defer, gateway, open, socketTo, tabmq, until } from '../../support/node.mjs'
 import { EXCHANGED, bodiesOf, exchange } from '../../support/pages/queues/stompjs.js'
@@ -11,7 +12,7 @@ import { ONE_BROKER, over, statusOf, stompjs } from './tools.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-const FLAGS = ['--stomp-port', '--stomp-ws-port', '--openwire-port']
+const FLAGS = ['--stomp-port', '--stomp-ws-port', '--openwire-port', '--activemq-amqp-port']
 const ALL = [...FLAGS.flatMap((flag) => [flag, '0']), '--origin', 'https://shop.example']
 const ORDER = { destination: '/queue/orders', persistent: true }
 
@@ -21,10 +22,11 @@ async function urlsOf({ printed }) {
     () => `the command is ready: ${printed.err}`,
     () => /^ready$/m.test(printed.out),
   )
-  const [stompUrl, stompWsUrl, openwireUrl] = ['STOMP', 'STOMP over WebSocket', 'OpenWire'].map(
+  const names = ['STOMP', 'STOMP over WebSocket', 'OpenWire', "ActiveMQ's AMQP 1.0"]
+  const [stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl] = names.map(
     (name) => new RegExp(`^${name} is at (\\S+)$`, 'm').exec(printed.out)?.[1],
   )
-  return { stompUrl, stompWsUrl, openwireUrl }
+  return { stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl }
 }
 
 /** @param {TestContext} t @param {string} url */
@@ -35,7 +37,7 @@ async function connected(t, url) {
 }
 
 /** Each port speaks its protocol, and they lead to the same queues. @param {TestContext} t */
-async function checkPorts(t, { stompUrl, stompWsUrl, openwireUrl }) {
+async function checkPorts(t, { stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl }) {
   const [tcp, ws] = [await connected(t, stompUrl), await stompjs(t, over(stompWsUrl))]
   await tcp.call('SEND', { destination: '/queue/both' }, 'over TCP')
   assert.deepEqual(bodiesOf(await (await ws.subscribe('/queue/both'))()), ['over TCP'])
@@ -49,6 +51,13 @@ async function checkPorts(t, { stompUrl, stompWsUrl, openwireUrl }) {
   defer(t, () => openwire.destroy())
   openwire.write('\0\0\0\x0e\x01ActiveMQ\0\0\0\x0c\0')
   assert.equal((await once(openwire, 'data'))[0].toString('latin1', 4, 13), '\x01ActiveMQ')
+
+  const peer = new Peer(activemqAmqpUrl)
+  await peer.logIn()
+  await peer.open({ container: 'qpid' })
+  await tcp.call('SEND', { destination: '/queue/qpid' }, 'from STOMP')
+  assert.match(String((await (await peer.receiver('queue://qpid', { sendMode: 1 })).take())[0].bytes), /from STOMP$/)
+  await peer.close()
   return tcp
 }
 
@@ -58,7 +67,8 @@ test("the command opens ActiveMQ's ports, and closes their clients when it ends"
   const client = await checkPorts(t, urls)
   assert.ok(command.printed.out.includes(`stomp -H 127.0.0.1 -P ${new URL(urls.stompUrl).port}\n`))
   assert.ok(command.printed.out.includes(`ActiveMQConnectionFactory("${urls.openwireUrl}")`))
-  assert.doesNotMatch(command.printed.out, /amqp/)
+  assert.ok(command.printed.out.includes(`JmsConnectionFactory("${urls.activemqAmqpUrl}")`))
+  assert.doesNotMatch(command.printed.out, /the queue server is at|amqp-tools/)
   command.child.kill('SIGINT')
   await client.closed()
   assert.deepEqual(await command.closed, [0, null])
@@ -121,8 +131,8 @@ test('attach leads the ports to the queues of a tab, which keeps them over a rel
   const attach = (/** @type {string} */ url) =>
     page.evaluate(async (url) => {
       const cluster = await (await import('/sdk/index.js')).createCluster({ name: 'shop', brokers: 1 })
-      const { stompUrl, stompWsUrl, openwireUrl } = await cluster.attach(url)
-      return { stompUrl, stompWsUrl, openwireUrl }
+      const { stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl } = await cluster.attach(url)
+      return { stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl }
     }, url)
   const used = command.url()
   const urls = await attach(used)

@@ -145,7 +145,9 @@ export class Queues {
   /** @type {Api['connect']} */
   connect(name, protocol = 'amqp') {
     if (!Object.hasOwn(PORTS, protocol))
-      throw this.#public(new TabmqOptionError('protocol', "must be 'amqp', 'stomp', 'rabbitmq-stomp' or 'openwire'"))
+      throw this.#public(
+        new TabmqOptionError('protocol', "must be 'amqp', 'stomp', 'rabbitmq-stomp', 'openwire' or 'activemq-amqp'"),
+      )
     // A name is usually that of a socket, whose other end may be anywhere.
     const isInProcess = name === undefined
     if (name === undefined)

@@ -3,6 +3,8 @@ import { replacesGuest } from './config/services/rabbitmq-definitions.js'
 import { EVERYWHERE, isLoopback } from './ports/hosts.js'
 
 export const THIS_MACHINE = '127.0.0.1'
+/** The ports that only ActiveMQ has. */
+export const JMS_PORTS = ['openwire', 'activemqAmqp']
 const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues' }
 
 /**
@@ -142,7 +144,7 @@ export function queueAccess(plan, flags, isJmsShared = false) {
       const which = needs.length > 0 ? `TLS port for ${kind}` : `${kind} port`
       const name = needs.length > 0 || !service ? `the ${which} of ${owner?.name}` : service.name
       const access = accessTo({ name, login: Boolean(owner?.login), tls: Boolean(tls?.cert), addresses, unmet }, flags)
-      const hasPermissions = kind.startsWith('stomp') ? ports.stompDialect === 'rabbitmq' : kind !== 'openwire'
+      const hasPermissions = kind.startsWith('stomp') ? ports.stompDialect === 'rabbitmq' : !JMS_PORTS.includes(kind)
       const anybody = isWeakened && hasPermissions ? { guest: 'guest' } : undefined
       const given = service ? users : flags.users
       return {

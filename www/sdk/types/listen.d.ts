@@ -53,6 +53,8 @@ export interface ListenOptions {
   stompDialect?: 'activemq' | 'rabbitmq'
   /** For ActiveMQ's JMS client. */
   openwirePort?: number
+  /** For AMQP 1.0 in ActiveMQ's dialect, as Qpid JMS speaks it. */
+  activemqAmqpPort?: number
   /** The sites whose pages may use `stompWsPort` and `registryPort`, such as 'https://example.com'. Pages from this machine always may. */
   origins?: string[]
   /** RabbitMQ's definitions, as an object or as the text of definitions.json: see `openQueues`. */
@@ -77,4 +79,6 @@ export type Addresses = string[] & {
   stompWsUrl?: string
   /** Such as 'tcp://127.0.0.1:61616'. */
   openwireUrl?: string
+  /** Such as 'amqp://127.0.0.1:5673'. */
+  activemqAmqpUrl?: string
 }

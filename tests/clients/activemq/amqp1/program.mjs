@@ -14,7 +14,7 @@ async function run({ activemqAmqpUrl, stompUrl, crash }, name) {
   const broker = { url: activemqAmqpUrl, stompUrl, opening }
   const lines = await runCase(CASES[name], broker, async ({ connect }) => ({ peer: await connect(), crash }))
   return lines.map((line) =>
-    line.replace(/\bcase\d+-\d+/g, 'client').replace(/ID(:|\\\\c)[\w.-]+-\d+-\d+[\w\\:-]*/g, 'ID'),
+    line.replace(/\bcase\d+-\d+/g, 'client').replace(/ID(:|\\\\c)([\w.-]+-\d+-\d+|tabmq)[\w\\:-]*/g, 'ID'),
   )
 }
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import amqplib from 'amqplib'
 import { WebSocket } from 'ws'
+import { Peer } from '../../../clients/amqp1/peer.mjs'
 import { defer, kafkajs, socketTo, tabmq, until } from '../../../support/node.mjs'
 import { frameOf } from '../../../support/stomp.mjs'
 
@@ -72,6 +73,10 @@ export const GETS_IN = {
   Kafka(address, login) {
     const admin = kafkaAt(address, login).admin()
     return succeeds(admin.connect().then(() => admin.listTopics())).finally(() => admin.disconnect())
+  },
+  async 'AMQP 1.0'(address, login) {
+    const peer = new Peer(`amqp://${address}`)
+    return (await peer.logIn(login).finally(() => peer.socket.destroy())).code === 0
   },
   AMQP(address, login) {
     const options = login ? {} : { credentials: { mechanism: 'ANONYMOUS', response: () => Buffer.alloc(0) } }

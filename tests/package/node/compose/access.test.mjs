@@ -38,7 +38,7 @@ const mq = (environment = {}, more = {}) => ({
   environment,
   ...more,
 })
-const jms = (more = {}) => ({ image: 'apache/activemq-classic', ports: ['61616', '61613', '61614'], ...more })
+const jms = (more = {}) => ({ image: 'apache/activemq-classic', ports: ['61616', '61613', '61614', '5672'], ...more })
 const DEFINED = { volumes: ['./users.json:/etc/rabbitmq/definitions.json'] }
 const UNREADABLE = { k: k(SASL), mq: mq({ RABBITMQ_DEFAULT_PASS_FILE: '/run/secrets/missing' }) }
 
@@ -64,8 +64,8 @@ const SETUPS = {
   },
   'only RabbitMQ, with the ports of flags': {
     services: { mq: mq(ROB) },
-    flags: ['--amqp-port', '0', '--openwire-port', '0', '--stomp-dialect', 'activemq'],
-    admits: { mq: [RABBIT], OpenWire: [RABBIT], control: [RABBIT] },
+    flags: ['--amqp-port', '0', '--openwire-port', '0', '--activemq-amqp-port', '0', '--stomp-dialect', 'activemq'],
+    admits: { mq: [RABBIT], OpenWire: [RABBIT], 'AMQP 1.0': [RABBIT], control: [RABBIT] },
     warns: /--amqp-port refuses guest/,
   },
   "ActiveMQ's JAAS, with the ports of flags": {

@@ -268,18 +268,20 @@ test("RabbitMQ's ports, user and definitions are found in each usual place", (t)
 
 test("ActiveMQ's and Artemis's ports and users are found", (t) => {
   const xml = `<transportConnector name="s" uri="stomp+nio://0.0.0.0:7?a=1&amp;b=2"/>
+    <transportConnector uri="amqp://0.0.0.0:8"/> <transportConnector uri="mqtt://0.0.0.0:9"/>
     <!-- <authenticationUser username="old" password="0"/> --> <authenticationUser username="a" password="1"/>`
   const login = { ARTEMIS_USER: 'b', ARTEMIS_PASSWORD: '2' }
   const artemis = { image: 'apache/activemq-artemis', ports: ['1:61616'] }
   for (const [mq, ports, skipped = []] of /** @type {[object, object, number[]?][]} */ ([
     [
-      { image: 'rmohr/activemq', ports: ['1:61616', '2:61614', '3:5672'] },
-      { openwirePort: 1, stompWsPort: 2, users: undefined },
-      [3],
+      { image: 'rmohr/activemq', ports: ['1:61616', '2:61614', '3:5672', '4:1883'] },
+      { openwirePort: 1, stompWsPort: 2, activemqAmqpPort: 3, users: undefined },
+      [4],
     ],
     [
-      { image: 'apache/activemq-classic', ports: ['1:7'], volumes: ['.:/opt/conf'] },
-      { stompPort: 1, users: { a: '1' } },
+      { image: 'apache/activemq-classic', ports: ['1:7', '2:8', '3:9'], volumes: ['.:/opt/conf'] },
+      { stompPort: 1, activemqAmqpPort: 2, users: { a: '1' } },
+      [3],
     ],
     [
       { ...artemis, environment: login },

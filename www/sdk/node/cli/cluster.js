@@ -11,7 +11,7 @@ import { CLUSTER, FOR_BROKERS } from './flags.js'
 import { helpOf } from './help.js'
 import { readPlan } from './config-files.js'
 import { JournalCommand } from './journal.js'
-import { decidedPorts, hasPorts, portGroupsOf, withoutRunningServices } from './queue-services.js'
+import { decidedPorts, hasPorts, portGroupsOf, withFreeAmqpPorts, withoutRunningServices } from './queue-services.js'
 import { hasJournal, isJmsSeparate, readDefinitions, startQueues } from './queues.js'
 import {
   configFlagsOf,
@@ -64,9 +64,13 @@ const binding = { freePorts: port !== undefined && number(port) === 0, host }
 const describes = (plan, ...kinds) =>
   plan?.queueServices.some(({ ports }) => ports.some((some) => hasPorts(some, kinds)))
 const queuePorts = queuePortsOf(values, describes(wholePlan, 'stomp', 'stompWs'))
-const plan = await withoutRunningServices(wholePlan, queuePorts, binding)
 const controlPort = 'control-port' in values ? portOf(String(values['control-port']), 'control-port') : null
 const registryPort = 'registry-port' in values ? portOf(String(values['registry-port']), 'registry-port') : undefined
+const needsAmqpPort = values.definitions !== undefined || journal !== undefined
+const plan = await withFreeAmqpPorts(await withoutRunningServices(wholePlan, queuePorts, binding), queuePorts, {
+  ...binding,
+  otherPorts: [controlPort, registryPort, needsAmqpPort ? AMQP_PORT : undefined],
+})
 
 const snapshot = load === undefined ? null : await snapshotToLoad(load, 'data-dir' in values)
 
@@ -79,8 +83,7 @@ const definitions = [
   ...ofFlag,
 ]
 const hasLocalGuest = keepsGuestLocal(ofFlag, flags)
-if ((values.definitions !== undefined || journal !== undefined) && !describes(plan, 'amqp'))
-  queuePorts.amqpPort ??= AMQP_PORT
+if (needsAmqpPort && !describes(plan, 'amqp')) queuePorts.amqpPort ??= AMQP_PORT
 if (
   values.origin &&
   (queuePorts.stompWsPort ?? registryPort ?? plan?.registry?.port) === undefined &&
@@ -322,6 +325,7 @@ async function runOnJournal(journal) {
   const withoutLogin = [
     ...(queuePorts.stompDialect === 'rabbitmq' ? [] : ['stomp-port', 'stomp-ws-port']),
     'openwire-port',
+    'activemq-amqp-port',
   ].find((option) => option in values)
   if (withoutLogin && !security.users && !isLoopback(host))
     refuse(`--${withoutLogin}: asks for no password, so with --journal it can't be opened on ${host}`, 2)

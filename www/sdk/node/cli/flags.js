@@ -36,6 +36,10 @@ const FOR_QUEUES = {
     'Selects the destinations, headers and logins of `activemq` (default) or `rabbitmq` for STOMP.',
   ),
   'openwire-port': single('PORT', "Opens a port for ActiveMQ's JMS client, such as 61616."),
+  'activemq-amqp-port': single(
+    'PORT',
+    "Opens a port for AMQP 1.0 in ActiveMQ's dialect, as Qpid JMS speaks it, such as 5673.",
+  ),
 }
 
 const STOPPED = 'The command was asked to stop.'

@@ -39,16 +39,17 @@ export function securityHint(ports) {
 }
 
 /** Prints where the queue server is. @param {import('../ports/queues/queue-ports.js').QueuePorts['urls']} urls */
-export function printQueueUrls({ amqpUrl, stompUrl, stompWsUrl, openwireUrl, managementUrl }) {
+export function printQueueUrls({ amqpUrl, stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl, managementUrl }) {
   if (amqpUrl) console.log(`the queue server is at ${amqpUrl}`)
   if (stompUrl) console.log(`STOMP is at ${stompUrl}`)
   if (stompWsUrl) console.log(`STOMP over WebSocket is at ${stompWsUrl}`)
   if (openwireUrl) console.log(`OpenWire is at ${openwireUrl}`)
+  if (activemqAmqpUrl) console.log(`ActiveMQ's AMQP 1.0 is at ${activemqAmqpUrl}`)
   if (managementUrl) console.log(`the management API is at ${managementUrl}`)
 }
 
 /** What to try with the queue server's ports, as whole lines. @param {import('../ports/queues/queue-ports.js').QueuePorts['urls']} urls */
-export function queueHint({ amqpUrl, stompUrl, openwireUrl, managementUrl }) {
+export function queueHint({ amqpUrl, stompUrl, openwireUrl, activemqAmqpUrl, managementUrl }) {
   const amqp = `Try it with amqp-tools, in another terminal:
     amqp-declare-queue -u ${amqpUrl} -d -q greetings.queue
     amqp-publish -u ${amqpUrl} -p -r greetings.queue -b hello
@@ -62,5 +63,8 @@ export function queueHint({ amqpUrl, stompUrl, openwireUrl, managementUrl }) {
     > send /queue/greetings hello
 `
   const jms = `Try it in Java, with activemq-client:\n    new ActiveMQConnectionFactory("${openwireUrl}").createConnection()\n`
-  return [amqpUrl && amqp, stompUrl && stomp, openwireUrl && jms, managementUrl && management].filter(Boolean).join('')
+  const qpid = `Try it in Java, with qpid-jms-client:\n    new JmsConnectionFactory("${activemqAmqpUrl}").createConnection()\n`
+  return [amqpUrl && amqp, stompUrl && stomp, openwireUrl && jms, activemqAmqpUrl && qpid, managementUrl && management]
+    .filter(Boolean)
+    .join('')
 }

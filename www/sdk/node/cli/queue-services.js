@@ -1,7 +1,7 @@
 // The ports of the queue server: those of a compose file's services, with the flags on top.
 import { createServer } from 'node:net'
 import { printable } from './arguments.js'
-import { accessTo } from '../access.js'
+import { JMS_PORTS, accessTo } from '../access.js'
 import { bind } from '../ports/bind.js'
 import { MANAGEMENT_HOST } from '../ports/queues/management-port.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
@@ -9,6 +9,9 @@ import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 /** @typedef {import('../ports/queues/queue-ports.js').Service} Ports */
 /** @typedef {import('../config/services/queue-service.js').FilePorts} FilePorts */
 /** @typedef {FilePorts & { of?: import('../access.js').QueueService }} Group of: undefined for ports that only flags ask for */
+
+/** A file's port for ActiveMQ's AMQP 1.0 is optional: the others neither wait for it nor take its rules. */
+const REQUIRED = PORT_NAMES.filter((kind) => kind !== 'activemqAmqp')
 
 /**
  * A flag for a port moves the first such port of the file, or else adds it to the first service that could have it.
@@ -26,8 +29,9 @@ export function portGroupsOf(plan, flags, { freePorts, movesKafka }) {
   for (const kind of PORT_NAMES) {
     const option = /** @type {const} */ (`${kind}Port`)
     const having = services.filter((service) => service[option] !== undefined)
-    const couldHave = ({ stompDialect: dialect } = own) =>
-      kind.startsWith('stomp') || (dialect === 'rabbitmq') === (kind !== 'openwire')
+    const couldHave = (/** @type {Group} */ group) =>
+      hasPorts(group, REQUIRED) &&
+      (kind.startsWith('stomp') || (group.stompDialect === 'rabbitmq') !== JMS_PORTS.includes(kind))
     const flagged = numbers[option] === undefined ? undefined : (having[0] ?? services.find(couldHave) ?? own)
     if (flagged) flagged[option] = numbers[option]
     for (const service of having.filter((one) => one !== flagged)) {
@@ -65,7 +69,7 @@ export const decidedPorts = (groups, access, hasLocalGuest) =>
  */
 export async function withoutRunningServices(plan, flags, { freePorts, host }) {
   if (!plan || plan.brokers.length === 0 || freePorts) return plan
-  const kinds = PORT_NAMES.filter((kind) => !hasPorts(flags, [kind]))
+  const kinds = REQUIRED.filter((kind) => !hasPorts(flags, [kind]))
   const [queueServices, skipped] = [plan.queueServices.slice(0, 0), [...plan.skipped]]
   for (const service of plan.queueServices) {
     const port = await portInUse(service.ports, kinds, host)
@@ -76,25 +80,63 @@ export async function withoutRunningServices(plan, flags, { freePorts, host }) {
   return { ...plan, queueServices, skipped }
 }
 
+/**
+ * Skips each port for ActiveMQ's AMQP 1.0 that is not free. It is usually 5672, like RabbitMQ's.
+ * @param {import('../config/plan.js').Plan | undefined} plan @param {Ports} flags
+ * @param {{ freePorts: boolean, host: string, otherPorts: (number | null | undefined)[] }} options
+ */
+export async function withFreeAmqpPorts(plan, flags, { freePorts, host, otherPorts }) {
+  if (!plan || freePorts) return plan
+  const groups = plan.queueServices.flatMap(({ ports }) => ports)
+  const moved = hasPorts(flags, ['activemqAmqp']) && groups.find((some) => hasPorts(some, ['activemqAmqp']))
+  const taken = new Set([
+    ...otherPorts,
+    ...Object.values(flags),
+    plan.registry?.port,
+    ...plan.brokers.flatMap(({ published }) => [...(published?.values() ?? [])]),
+    ...groups.flatMap((some) => REQUIRED.map((kind) => some[`${kind}Port`])),
+  ])
+  const queueServices = plan.queueServices.slice(0, 0)
+  for (const service of plan.queueServices) {
+    const [ports, skippedPorts] = [service.ports.map((some) => ({ ...some })), [...service.skippedPorts]]
+    for (const some of ports.filter((_, at) => service.ports[at] !== moved)) {
+      const port = some.activemqAmqpPort
+      if (port && (taken.has(port) || (await bindError('activemqAmqp', port, some, host)))) {
+        delete some.activemqAmqpPort
+        skippedPorts.push([port, 'it is not free; --activemq-amqp-port opens another one for AMQP 1.0'])
+      }
+      taken.add(port)
+    }
+    queueServices.push({ ...service, ports, skippedPorts })
+  }
+  return { ...plan, queueServices }
+}
+
 /** @param {FilePorts[]} ports @param {typeof PORT_NAMES} kinds @param {string} host */
 async function portInUse(ports, kinds, host) {
-  for (const [kind, port, addresses] of ports.flatMap((some) =>
-    kinds.map((name) => /** @type {const} */ ([name, some[`${name}Port`], some.addresses?.[name]])),
-  )) {
-    if (!port) continue
-    const server = createServer((socket) => socket.destroy())
-    const error = await bind(
-      server,
-      kind === 'management' ? MANAGEMENT_HOST : accessTo({ name: kind, addresses }, { host }).host,
-      port,
-    ).then(
-      () => null,
-      (error) => error,
-    )
-    await new Promise((resolve) => server.close(resolve))
-    if (error?.code === 'EADDRINUSE') return port
-  }
+  for (const some of ports)
+    for (const kind of kinds) {
+      const port = some[`${kind}Port`]
+      if (port && (await bindError(kind, port, some, host))?.code === 'EADDRINUSE') return port
+    }
   return undefined
+}
+
+/**
+ * Tries a port out.
+ * @param {(typeof PORT_NAMES)[number]} kind @param {number} port @param {FilePorts} ports @param {string} host
+ * @returns {Promise<NodeJS.ErrnoException | null>}
+ */
+async function bindError(kind, port, { addresses }, host) {
+  const server = createServer((socket) => socket.destroy())
+  const at =
+    kind === 'management' ? MANAGEMENT_HOST : accessTo({ name: kind, addresses: addresses?.[kind] }, { host }).host
+  const error = await bind(server, at, port).then(
+    () => null,
+    (error) => error,
+  )
+  await new Promise((resolve) => server.close(resolve))
+  return error
 }
 
 /** True if one of these ports is asked for. @param {import('../ports/queues/queue-ports.js').PortNumbers} ports */

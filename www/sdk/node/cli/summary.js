@@ -4,7 +4,14 @@ import { printable } from './arguments.js'
 
 /** More names than these are only counted. */
 const NAMES_MAX = 20
-const LABELS = { amqp: 'AMQP', stomp: 'STOMP', stompWs: 'Web STOMP', openwire: 'OpenWire', management: 'management' }
+const LABELS = {
+  amqp: 'AMQP',
+  stomp: 'STOMP',
+  stompWs: 'Web STOMP',
+  openwire: 'OpenWire',
+  activemqAmqp: 'AMQP 1.0',
+  management: 'management',
+}
 
 /**
  * A line of the table. host: at which it listens. login: false for none.

@@ -36,6 +36,7 @@ const OPTIONS = {
   stompPort: whole(0, PORT_MAX),
   stompWsPort: whole(0, PORT_MAX),
   openwirePort: whole(0, PORT_MAX),
+  activemqAmqpPort: whole(0, PORT_MAX),
   stompDialect: oneOf('activemq', 'rabbitmq'),
   origins: by(texts, []),
   definitions: anything,

@@ -6,11 +6,10 @@ import { loginWith, noCertificate, portsOf } from './queue-service.js'
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./queue-service.js').PortName} PortName */
 
-const [MQTT, AMQP, JMX] = ['MQTT is not supported', 'AMQP 1.0 is not supported', 'JMX is not supported']
+const [MQTT, JMX] = ['MQTT is not supported', 'JMX is not supported']
 /** @type {Record<number, string>} */
 const UNSUPPORTED = {
   1883: MQTT,
-  5672: AMQP,
   1098: JMX,
   1099: JMX,
   5445: "HornetQ's protocol is not supported",
@@ -22,6 +21,7 @@ const SCHEMES = {
   nio: 'openwire',
   ssl: 'openwire',
   auto: 'openwire',
+  amqp: 'activemqAmqp',
   stomp: 'stomp',
   ws: 'stompWs',
   wss: 'stompWs',
@@ -71,7 +71,7 @@ export function activemqService(service, isArtemis, isExposed) {
   const { ports, skippedPorts, warnings } = portsOf(service, served, UNSUPPORTED, [...served.keys()])
   if (isArtemis && ports.some(({ openwirePort }) => openwirePort !== undefined))
     warnings.push(
-      `the main port of ${name} speaks only OpenWire here, so Artemis's Core and AMQP 1.0 clients can't use it`,
+      `the main port of ${name} speaks only OpenWire here, so Artemis's Core clients can't use it, and AMQP 1.0 clients need its port 5672`,
     )
   const ignored = IGNORED.filter((tag) => elementsIn(xml, tag).length > 0)
   if (ignored.length > 0)
@@ -85,8 +85,12 @@ export function activemqService(service, isArtemis, isExposed) {
     files.targets
       .filter((path) => pattern.test(path) && isMissing(path))
       .map((path) => `its mounted ${path} is missing`)
-  const isSecured = Boolean(users) || [...served.values()].some(({ secure }) => secure)
-  const gaps = closingGaps([...service.gaps, ...missing(CONFIGS)], { isSecured, isExposed })
+  const isSecured = Boolean(users) || [...served.values()].some(({ kind, secure }) => secure && kind !== 'activemqAmqp')
+  const unread = [...service.gaps, ...missing(CONFIGS)]
+  const gaps = closingGaps(unread, { isSecured, isExposed })
+  // TLS for AMQP 1.0 closes only its own port then.
+  for (const { unmet } of gaps.length === 0 ? ports : [])
+    unmet?.push(...unread.map((cause) => /** @type {const} */ ({ need: 'login', cause })))
   const doubts = [...service.doubts, ...gaps, ...missing(FOR_LOGINS), ...(doubt ? [doubt] : [])]
   const login = users || doubts.length > 0 ? loginWith(Object.entries(users ?? {})) : undefined
   return { name, isJms: true, ports, definitions: [], login, doubts, users, skippedPorts, warnings }
@@ -100,15 +104,19 @@ function connectorsIn(xml) {
   ]
   const hasTls = (/** @type {string} */ uri) => /^[\w+]*(ssl|wss)|sslEnabled=true/.test(uri)
   // The usual ports must not offer a way around TLS.
-  const usual = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
+  const usual = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614', 'amqp://:5672']
   /** @type {Map<number, import('./queue-service.js').Served>} */ const served = new Map()
   for (const uri of [...usual, ...uris]) {
     const [, scheme, address, port] = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(\d{1,5})\b/.exec(uri) ?? []
     const [, protocols = 'OPENWIRE'] = /protocols=([\w,]+)/.exec(uri) ?? []
-    if (!Object.hasOwn(SCHEMES, scheme) || !/OPENWIRE|STOMP/.test(protocols)) continue
+    if (!Object.hasOwn(SCHEMES, scheme) || !/OPENWIRE|STOMP|AMQP/.test(protocols)) continue
     const unmet = [noCertificate("tabmq does not read ActiveMQ's keystores")]
     if (/needClientAuth=true/.test(uri)) unmet.push({ need: 'login', cause: 'it asks for client certificates' })
-    const kind = protocols.includes('OPENWIRE') ? SCHEMES[scheme] : 'stomp'
+    const kind = protocols.includes('OPENWIRE')
+      ? SCHEMES[scheme]
+      : protocols.includes('STOMP')
+        ? 'stomp'
+        : 'activemqAmqp'
     served.set(Number(port), { kind, address, secure: hasTls(uri) ? { unmet } : undefined })
   }
   return served

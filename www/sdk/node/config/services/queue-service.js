@@ -66,13 +66,15 @@ export function portsOf(service, served, unsupported, onHostNetwork) {
     if (!one) result.skippedPorts.push([outside[0] || inside, unsupported[inside] ?? 'tabmq has no such port'])
     else for (const port of new Set(outside)) add(one, port, service.addressesOf(inside, port))
   }
-  const forClients = [...served].filter(([, { kind }]) => kind !== 'management')
+  // ActiveMQ's AMQP 1.0 does not count, because its port opens only if it is free.
+  const forClients = [...served].filter(([, { kind }]) => kind !== 'management' && kind !== 'activemqAmqp')
   if (forClients.length > 0 && !forClients.some(([port]) => published.has(port))) {
     const [[port, main]] = forClients
     add(main, port, [])
-    result.warnings.push(
-      `${service.name} publishes no port for clients that tabmq serves, so it gets its own port ${port}`,
-    )
+    const has = [...published.keys()].some((inside) => served.get(inside)?.kind === 'activemqAmqp')
+      ? 'only a port for AMQP 1.0'
+      : 'no port for clients that tabmq serves'
+    result.warnings.push(`${service.name} publishes ${has}, so it gets its own port ${port}`)
   }
   return { ...result, ports: [...plain, ...secured] }
 }

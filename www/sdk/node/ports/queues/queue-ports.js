@@ -18,6 +18,7 @@ const KINDS = /** @type {const} */ ({
   stomp: { scheme: 'stomp', listener: ['stomp', 'stomp/ssl'] },
   stompWs: { scheme: 'ws', listener: ['http/web-stomp', 'https/web-stomp'] },
   openwire: { scheme: 'tcp', listener: ['openwire', 'openwire/ssl'] },
+  activemqAmqp: { scheme: 'amqp', listener: ['activemq-amqp', 'activemq-amqp/ssl'] },
   management: { scheme: 'http', listener: ['http', 'https'] },
 })
 
@@ -64,7 +65,7 @@ export async function openQueuePorts(server, { host, origins = [], services = []
         { listeners, inspector },
       )
     const stomp = stompDialect === 'rabbitmq' ? 'rabbitmq-stomp' : 'stomp'
-    const protocol = name === 'stomp' || name === 'stompWs' ? stomp : name
+    const protocol = name === 'stomp' || name === 'stompWs' ? stomp : name === 'activemqAmqp' ? 'activemq-amqp' : name
     const connect = (/** @type {string} */ client) =>
       (hasLocalGuest && !AT_LOOPBACK.test(client) ? new Security({ users: [] }) : security).announceUsers(
         server.connect(client, protocol),
