@@ -92,7 +92,7 @@ impl Links {
                     .get(link)
                     .is_some_and(|it| matches!(it.role, Role::Requests(_)) && !it.is_ending) =>
             {
-                (*link, management::needed_queue(payload.clone()))
+                (*link, management::needed_queue(payload))
             }
             _ => return self.handle(request, context),
         };
@@ -191,7 +191,7 @@ impl Links {
                 Ok(()) => return,
                 Err(failure) => (failure.state, failure.refusal),
             },
-            Some(Role::Requests(_)) => match (Call { session, vhost: &self.vhost, queues }).run(payload) {
+            Some(Role::Requests(_)) => match (Call { session, vhost: &self.vhost, queues }).run(&payload) {
                 Ok(answer) => {
                     self.answer_bytes += answer.len();
                     self.wait(link, Wait::Answer(answer), queues);

@@ -9,8 +9,8 @@ use tabmq_queues::{
 use super::address::{decode, decode_name};
 use super::convert::{self, text::percent_encoded};
 use super::refusal::{Refusal, lacks_permission, unless_locked};
-use crate::sections::{Sections, property};
-use crate::types::{Fields, Value, code};
+use crate::sections::property;
+use crate::types::{Fields, Reader, Value, code};
 
 /// As in the management API.
 pub const NODE: &str = "rabbit@tabmq";
@@ -28,22 +28,36 @@ pub struct Call<'a> {
 }
 
 /// The queue that must exist for this request.
-pub fn needed_queue(payload: Bytes) -> Option<Name> {
-    let request = Sections::read(payload).ok()?;
-    let text = |index| request.properties.get(index).as_str();
+pub fn needed_queue(payload: &Bytes) -> Option<Name> {
+    let (request, body) = read(payload).ok()?;
+    let text = |index| request.get(index).as_str();
     match text(property::SUBJECT)? {
         "GET" => decode_name(text(property::TO)?.strip_prefix("/queues/")?),
-        "POST" => Some(request.value().ok()?.get("destination_queue")?.as_str()?.into()),
+        "POST" => Some(body.get("destination_queue")?.as_str()?.into()),
         _ => None,
     }
 }
 
+/// The properties and the body, in any order: RabbitMQ's Python client writes a null body first.
+fn read(payload: &Bytes) -> Result<(Fields, Value), crate::error::Error> {
+    let (mut reader, mut properties, mut body) = (Reader::new(payload), None, Value::Null);
+    while reader.position() < payload.len() {
+        match (reader.descriptor()?.as_code(), reader.value()?) {
+            (Some(code::PROPERTIES), list) => {
+                properties = Fields::of(Value::described(code::PROPERTIES, list))?
+            }
+            (Some(code::VALUE), value) => body = value,
+            _ => {}
+        }
+    }
+    Ok((properties.unwrap_or(Fields::new(code::PROPERTIES)), body))
+}
+
 impl Call<'_> {
     /// Returns the message that answers the request.
-    pub fn run(mut self, payload: Bytes) -> Result<Bytes, Refusal> {
-        let mut request = Sections::read(payload)?;
-        let body = if request.parts.is_empty() { Value::Null } else { request.value()? };
-        let text = |index| request.properties.get(index).as_str().unwrap_or_default();
+    pub fn run(mut self, payload: &Bytes) -> Result<Bytes, Refusal> {
+        let (mut request, body) = read(payload)?;
+        let text = |index| request.get(index).as_str().unwrap_or_default();
         let (status, body) = match self.route(text(property::SUBJECT), text(property::TO), &body) {
             Ok(answer) => answer,
             Err(error) if lacks_permission(&error) => return Err(error.into()),
@@ -51,7 +65,7 @@ impl Call<'_> {
         };
         let mut properties = Fields::new(code::PROPERTIES);
         properties.set(property::SUBJECT, Value::string(status));
-        properties.set(property::CORRELATION_ID, request.properties.take(property::MESSAGE_ID));
+        properties.set(property::CORRELATION_ID, request.take(property::MESSAGE_ID));
         let version = map([("http:response", Value::string("1.1"))].into());
         let mut answer = Vec::new();
         properties.into_value().write(&mut answer);
