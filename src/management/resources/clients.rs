@@ -9,7 +9,7 @@ use crate::request::json::{merged, table_json, text_json};
 use crate::request::login::allowed;
 use crate::request::rates;
 use crate::request::response::{Reply, Response, not_found};
-use crate::resources::status::NODE;
+use crate::resources::status::{NODE, channel_count};
 
 const NOT_OWN: &str = "User not authorised to access object";
 
@@ -119,12 +119,15 @@ fn connection_json(call: &Call, process: &Host, connection: &ConnectionView) -> 
         "ssl": process.listeners().any(|it| Some(it.port) == port && it.expires.is_some()),
         "host": host,
         "port": port,
-        "channels": connection.sessions,
+        "channels": channel_count(connection),
         "connected_at": connection.connected_at.0,
         "client_properties": table_json(&client.properties),
     });
     if let Some(label) = label(connection) {
         json["user_provided_name"] = label.into();
+    }
+    if let Some(id) = client.properties.get("container_id").and_then(Value::as_str) {
+        json["container_id"] = id.into();
     }
     if let Some((stats, tuning)) = call.queues.connection_stats(connection.id) {
         json = merged(json, call.rates.json(&rates::BYTES, &[stats]));
@@ -151,7 +154,8 @@ fn address(text: &str) -> (Option<&str>, Option<u16>) {
 }
 
 fn channel_list(call: &Call, connection: &ConnectionView) -> Vec<Json> {
-    call.queues.sessions(connection.id).map(|session| channel_json(call, connection, &session)).collect()
+    let sessions = call.queues.sessions(connection.id).take(channel_count(connection) as usize);
+    sessions.map(|session| channel_json(call, connection, &session)).collect()
 }
 
 fn channel_json(call: &Call, connection: &ConnectionView, session: &SessionView) -> Json {

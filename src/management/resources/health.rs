@@ -73,8 +73,6 @@ fn listener_name(name: &str) -> String {
     let name = name.to_ascii_lowercase();
     let letters = name.replace(|it: char| !it.is_ascii_alphabetic(), "");
     match &*letters {
-        // It is not served on the port of AMQP 0-9-1.
-        "amqp" if name.starts_with("amqp1") => "amqp10",
         "amqp" | "stomp" | "http" => &letters,
         "amqps" => "amqp/ssl",
         "stomps" | "stomptls" | "stompssl" => "stomp/ssl",

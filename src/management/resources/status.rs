@@ -1,7 +1,7 @@
 //! The overview, the node and the feature flags. The queue server counts as a cluster of one node.
 
 use serde_json::{Value as Json, json};
-use tabmq_queues::{EXCHANGE_TYPES, Queues, Value};
+use tabmq_queues::{ConnectionView, EXCHANGE_TYPES, Queues, Value};
 
 use crate::request::call::Call;
 use crate::request::host::Listener;
@@ -46,7 +46,7 @@ pub fn overview(call: &Call) -> Reply<Json> {
     let connections =
         queues.connections().filter(|it| it.client.protocol.is_some() && is_visible(&it.client.user));
     let (connections, channels) =
-        connections.fold((0, 0), |(n, channels), it| (n + 1, channels + it.sessions));
+        connections.fold((0, 0), |(n, channels), it| (n + 1, channels + channel_count(&it)));
     let sum = |count: &dyn Fn(&str) -> usize| vhosts.iter().map(|vhost| count(vhost)).sum::<usize>();
     let exchange_type = |(name, description): (&str, &str)| json!({ "name": name, "description": description, "enabled": true });
     let all = queues.vhost_stats();
@@ -164,6 +164,11 @@ pub fn enable_feature_flag(call: &Call, name: &str) -> Reply {
     call.administrator()?;
     let unknown = || bad_request(format!("tabmq has no feature flag '{name:.255}'"));
     FEATURE_FLAGS.contains(&name).then(|| Response::empty(204)).ok_or_else(unknown)
+}
+
+/// AMQP 1.0 has no channels: its sessions of the queues stand for links.
+pub fn channel_count(connection: &ConnectionView) -> u32 {
+    if connection.client.protocol == Some("AMQP 1-0") { 0 } else { connection.sessions }
 }
 
 /// What RabbitMQ 4.2 has deprecated and tabmq does, so that a team can find it before it upgrades.

@@ -204,7 +204,7 @@ fn the_ports_of_the_host_are_listed_and_checked() {
         GET health/checks/protocol-listener/AMQPS,web-stomp?{host} => 200
         GET health/checks/protocol-listener/amqp?{host} => 503 No active listener
         GET health/checks/protocol-listener/amqp0-9-1 => 200
-        GET health/checks/protocol-listener/amqp1.0 => 503
+        GET health/checks/protocol-listener/amqp1.0 => 200
         GET health/checks/certificate-expiration/1/weeks?{host} => 200
         GET health/checks/certificate-expiration/11/days?{host} => 503 Certificates expiring
         GET health/checks/certificate-expiration/1/hours?{host} => 400 Unit must be
