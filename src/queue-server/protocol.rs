@@ -279,3 +279,30 @@ impl Protocol {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use tabmq_queues::{Options, Queues};
+
+    use super::*;
+
+    #[test]
+    fn the_header_chooses_the_version_of_amqp_however_it_is_split() {
+        let now = Instant(0);
+        let queues = &mut Queues::new(now, Options { seed: 1, cache_bytes: 0 });
+        let context = &mut Context { now, broker: &mut Default::default(), queues };
+        // The answers are the header of SASL, and the frame of connection.start.
+        for (header, answer) in [(b"AMQP\x03\x01\0\0", &b"AMQP\x03"[..]), (b"AMQP\0\0\x09\x01", &[1, 0, 0])] {
+            for size in 1..=8 {
+                let mut protocol =
+                    Protocol::new(now, ConnectionId(1), String::new(), ProtocolKind::Amqp.into());
+                let mut read = 0;
+                for piece in header.chunks(size) {
+                    protocol.receive(Bytes::copy_from_slice(piece), context);
+                    read += protocol.take_read();
+                }
+                assert!(protocol.take_bytes().starts_with(answer) && !protocol.is_closed() && read == 8);
+            }
+        }
+    }
+}

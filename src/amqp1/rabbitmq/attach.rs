@@ -9,7 +9,7 @@ use super::consume;
 use super::link::{Link, Role};
 use super::management::REPLY_TO;
 use super::publish::Publisher;
-use super::refusal::{Refusal, unless_locked};
+use super::refusal::{Refusal, lacks_permission, unless_locked};
 use crate::error::{Condition, Error};
 use crate::performatives::{Attach, Terminus};
 use crate::types::{Fields, Value, code};
@@ -133,13 +133,15 @@ impl Attaching<'_> {
                 "the AMQP 1.0 address '{text:.255}' has the old format, which RabbitMQ 4.3 refuses by default. Use /queues/NAME \
                  or /exchanges/NAME/KEY."
             );
-            self.queues.warn("old addresses", "", &text);
+            self.queues.warn("deprecated features", "amqp_address_v1", &text);
         }
         if let Address::Queue { name, is_created: true } = &address {
             // A queue that exists is used as it is, but the user needs the permission to declare it.
-            let current = self.queues.queue(self.vhost, name).filter(|queue| queue.is_declared);
-            let spec = current.map_or_else(|| plain(terminus.is_durable()), |queue| queue.spec.clone());
-            self.queues.declare_queue(self.session, name, Some(spec)).map(drop).or_else(unless_locked)?;
+            let exists = self.queues.queue(self.vhost, name).is_some_and(|queue| queue.is_declared);
+            match self.queues.declare_queue(self.session, name, Some(plain(terminus.is_durable()))) {
+                Err(error) if !exists || lacks_permission(&error) => return Err(error.into()),
+                _ => {}
+            }
         }
         Ok(Some(address))
     }

@@ -55,9 +55,7 @@ pub fn settle(session: SessionId, tokens: Vec<u64>, outcome: Option<Outcome>, qu
         Outcome::Released => queues.settle(session, &deliveries, tabmq_queues::Outcome::Requeue),
         Outcome::Rejected(_) => queues.modify(session, &deliveries, true, true, Default::default()),
         Outcome::Modified { has_failed, is_undeliverable, annotations } => {
-            // They become headers, and must not replace the server's own.
-            let mut headers = convert::annotations(&annotations);
-            headers.0.retain(|(name, _)| !name.starts_with(b"x-tabmq-"));
+            let headers = convert::annotations(&annotations);
             queues.modify(session, &deliveries, has_failed, is_undeliverable, headers);
         }
     }

@@ -11,5 +11,7 @@ mod links;
 mod management;
 mod publish;
 mod refusal;
+#[cfg(test)]
+mod tests;
 
 pub use connection::Connection;
