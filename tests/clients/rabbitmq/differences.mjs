@@ -23,7 +23,7 @@ const DIFFERENCES = [
   },
   {
     name: 'another protocol gets the header of this one',
-    reason: 'RabbitMQ names AMQP 1.0, which tabmq does not speak.',
+    reason: 'RabbitMQ names AMQP 1.0. tabmq names 0-9-1, as its earlier releases did.',
     rabbitmq: /^"AMQP.*/gm,
     tabmq: 'true',
   },

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import amqplib from 'amqplib'
 import { build } from 'esbuild'
+import rhea from 'rhea'
 import { amqplibForEsbuild } from '../../../dist/sdk/amqp-plugin.js'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import * as tabmq from '../../../dist/sdk/node.js'
@@ -34,7 +35,7 @@ async function run(t, code, variables = {}) {
     t.after(() => cluster.close())
     return cluster
   }
-  const modules = { amqplib, tabmq: { ...tabmq, createCluster } }
+  const modules = { amqplib, rhea, tabmq: { ...tabmq, createCluster } }
   const scope = { ...variables, modules, console: { log: (...values) => printed.push(values.join(' ')) } }
   const body = code.replace(/^import (.*) from (.*)$/gm, 'const $1 = modules[$2]')
   await new Function(...Object.keys(scope), `return (async () => {${body}})()`)(...Object.values(scope))
@@ -51,6 +52,18 @@ test("the first samples for Kafka's and RabbitMQ's clients send and receive", LI
   const printed = await run(t, samplesOf(KAFKA)[0])
   await until('the record is printed', () => printed.includes('ann 2'))
   assert.deepEqual(await run(t, samplesOf(RABBITMQ)[0]), ['a lamp'])
+})
+
+test('the sample for AMQP 1.0 sends and receives, on a port and through the WebSocket class', LIMIT, async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  const definitions = { queues: [{ name: 'orders', vhost: '/', durable: true }] }
+  const { amqpUrl } = await cluster.listen({ amqpPort: 0, definitions })
+  const sample = sampleWith(RABBITMQ, 'rhea.connect')
+  const [details] = read(RABBITMQ).match(/connection_details: [^`]+/)
+  for (const code of [sample, sample.replace('host, port,', `${details},`)]) {
+    const printed = await run(t, code, { amqpUrl, queues: await openQueues(cluster) })
+    await until('the message is printed', () => printed.includes('a desk'))
+  }
 })
 
 test('the Kafka samples process good records, and keep bad ones as dead letters', LIMIT, async (t) => {

@@ -6,6 +6,7 @@ import { json } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { connect } from 'node:tls'
 import amqplib from 'amqplib'
+import rhea from 'rhea'
 import { WebSocket } from 'ws'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { certificate } from '../../support/certificates.mjs'
@@ -110,6 +111,28 @@ test('all ports of the queue server have TLS with the certificate', async (t) =>
   await (await amqplib.connect(as(urls.amqpUrl, 'app:app-secret'), { ca })).close()
   const [response] = await once(get(`${urls.managementUrl}/api/queues`, { ca, auth: 'app:app-secret' }), 'response')
   assert.equal(Object(await json(response))[0].name, 'orders')
+
+  const secure = { host: '127.0.0.1', port: Number(new URL(urls.amqpUrl).port), ca, reconnect: false }
+  /** Over AMQP 1.0. Without a password, rhea logs in as ANONYMOUS, which is guest. */
+  const logIn = (/** @type {string} */ username, /** @type {string} */ password = undefined) =>
+    rhea
+      .create_container()
+      .connect({ ...secure, transport: 'tls', username, password, container_id: 'shop' })
+      .on('disconnected', () => {})
+  for (const refused of [logIn('app', 'wrong'), logIn('guest', 'guest'), logIn('anonymous')].map((it) =>
+    once(it, 'connection_error'),
+  ))
+    assert.equal((await refused)[0].error.condition, 'amqp:unauthorized-access')
+  const connection = logIn('app', 'app-secret')
+  await once(connection.open_receiver('/queues/orders'), 'receiver_open')
+  const api = async (/** @type {string} */ path) =>
+    Object(
+      await json((await once(get(`${urls.managementUrl}/api/${path}`, { ca, auth: 'app:app-secret' }), 'response'))[0]),
+    )
+  const listed = (await api('connections')).find(({ protocol }) => protocol === 'AMQP 1-0')
+  assert.deepEqual([listed.ssl, listed.user, listed.container_id, await api('channels')], [true, 'app', 'shop', []])
+  assert.equal((await api('consumers'))[0].channel_details.connection_name, listed.name)
+  connection.close()
 
   const dial = (/** @type {string} */ url) => connect({ host: '127.0.0.1', port: Number(new URL(url).port), ca })
   const [stomp, openwire, qpid] = [urls.stompUrl, urls.openwireUrl, urls.activemqAmqpUrl].map(dial)

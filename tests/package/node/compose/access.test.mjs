@@ -414,14 +414,12 @@ test("Kafka's ports and a RabbitMQ with a password don't reach each other's data
 })
 
 test("the inspector doesn't show a Kafka with SASL to RabbitMQ's users", async (t) => {
-  const { at, printed } = await start(
+  const { at } = await start(
     t,
     '--config-file',
     folderWith(t, { 'compose.yml': { services: { k: k(KIM), mq: mq() } } }),
   )
   assert.equal((await call(at['mq management'], 'guest:guest', 'GET /index.html')).status, 404)
-  socketTo(at['mq AMQP']).resume().write('AMQP\x03\x01\0\0')
-  await until('AMQP 1.0 is named', () => printed.err.includes('refused a client that speaks AMQP 1.0'))
 })
 
 test("the default user's change and deletion last until the file gives it another password", async (t) => {

@@ -25,7 +25,7 @@ const FOR_QUEUES = {
     'RabbitMQ and ActiveMQ clients',
     single(
       'PORT',
-      'Opens a port for AMQP 0-9-1, such as 5672. The default user is `guest`, with the password `guest`.',
+      'Opens a port for AMQP 0-9-1 and 1.0, such as 5672. The default user is `guest`, with the password `guest`.',
     ),
   ),
   'management-port': single('PORT', 'Opens a port for the management API, such as 15672, on 127.0.0.1 only.'),

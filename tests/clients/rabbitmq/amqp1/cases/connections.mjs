@@ -86,7 +86,7 @@ export default {
     const link = await peer.sender(await queue('short'))
     log(`policy: ${await link.send('1')}, ${await link.send('2')}`)
     await api('PUT', `vhost-limits/${vhost}/max-queues`, { value: 1 })
-    log(`max-queues: ${(await (await manager(peer))('PUT', '/queues/second', {})).text}`)
+    log(`max-queues: ${(await (await manager(peer))('PUT', '/queues/second', {})).status}`)
     await api('PUT', `vhost-limits/${vhost}/max-connections`, { value: 0 })
     log(`max-connections: ${await usable(await connect())}`)
   },
