@@ -36,7 +36,15 @@ pub fn of_text(id: &Bytes) -> Value {
             _ => return None,
         })
     };
-    typed().unwrap_or_else(|| super::outbound::string(id))
+    typed().unwrap_or_else(|| string(id))
+}
+
+/// A string must be UTF-8, or a client may refuse the whole message.
+pub fn string(text: &Bytes) -> Value {
+    match std::str::from_utf8(text) {
+        Ok(_) => Value::String(text.clone()),
+        Err(_) => Value::string(&*String::from_utf8_lossy(text)),
+    }
 }
 
 pub fn uuid(bytes: &[u8; 16]) -> String {

@@ -7,9 +7,8 @@ use tabmq_jms::{BodyKind, Error, Exception, JmsMessage};
 use tabmq_queues::jms::fields;
 use tabmq_queues::{Message, Table, Value as Jms};
 
-use super::ids;
 use super::links::parse_address;
-use super::server::MESSAGE_BYTES_MAX;
+use super::{MESSAGE_BYTES_MAX, ids};
 use crate::sections::{Sections, header, property};
 use crate::stored;
 use crate::types::{Value, code};

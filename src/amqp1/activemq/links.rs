@@ -4,7 +4,7 @@ use bytes::Bytes;
 use tabmq_jms::{Address, AddressKind, Client, ConsumerNumber, Context, Linked, Subscription};
 use tabmq_queues::Queues;
 
-use super::server::ActiveMq;
+use super::{ActiveMq, NO_XA};
 use crate::endpoint::LinkId;
 use crate::error::{Condition, Error};
 use crate::performatives::{Attach, Outcome, Terminus};
@@ -127,7 +127,7 @@ fn role_of_target(
     let target = target.ok_or_else(|| Condition::INVALID_FIELD.because("target not set"))?;
     if target.is_coordinator() {
         return match target.has_capability("amqp:distributed-transactions") {
-            true => Err(Condition::NOT_IMPLEMENTED.because(super::transfers::NO_XA)),
+            true => Err(Condition::NOT_IMPLEMENTED.because(NO_XA)),
             false => Ok(Role::Coordinator(Vec::new())),
         };
     }

@@ -8,4 +8,64 @@ mod outbound;
 mod server;
 mod transfers;
 
-pub use server::ActiveMq;
+use std::collections::VecDeque;
+
+use tabmq_base::sorted::SortedMap;
+use tabmq_jms::ConsumerNumber;
+use tabmq_jms::limits::BODY_BYTES_MAX;
+
+use crate::endpoint::{Endpoint, LinkId, Offer};
+use crate::performatives::Attach;
+use crate::types::Value;
+use links::Link;
+
+/// The most bytes of a message with all its sections, and of what the queues keep of it.
+const MESSAGE_BYTES_MAX: usize = BODY_BYTES_MAX + (256 << 10);
+const NO_XA: &str = "XA transactions are not supported by tabmq; use a local transaction";
+
+/// What is to be sent when the JMS client has answered.
+#[derive(Debug, Clone)]
+enum Reply {
+    Attach(LinkId, Box<Attach>),
+    /// The delivery's id unless it is settled, and its state if all is well.
+    Transfer(LinkId, Option<u32>, Value),
+    Detach(LinkId),
+    Close,
+}
+
+/// The state of one connection.
+#[derive(Debug, Clone)]
+pub struct ActiveMq {
+    endpoint: Endpoint,
+    user: String,
+    /// What `Socket::is_blocked` was at the last `read`.
+    was_blocked: bool,
+    replies: VecDeque<Reply>,
+    links: SortedMap<LinkId, Link>,
+    consumers: SortedMap<ConsumerNumber, LinkId>,
+    /// The messages that the server itself is to settle: the sequence number, and whether it was sent.
+    own_settlements: Vec<(ConsumerNumber, u64, bool)>,
+    last_transaction: u64,
+}
+
+impl ActiveMq {
+    /// `is_in_process`: the host reports the client's end, so it may be silent for any time.
+    pub fn new(is_in_process: bool) -> Self {
+        let offer = Offer {
+            channel_max: 32_767,
+            handle_max: 65_535,
+            message_bytes_max: MESSAGE_BYTES_MAX,
+            is_in_process,
+        };
+        Self {
+            endpoint: Endpoint::new(offer),
+            user: String::new(),
+            was_blocked: false,
+            replies: VecDeque::new(),
+            links: SortedMap::new(),
+            consumers: SortedMap::new(),
+            own_settlements: Vec::new(),
+            last_transaction: 0,
+        }
+    }
+}

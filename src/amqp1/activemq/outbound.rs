@@ -7,7 +7,7 @@ use tabmq_queues::jms::fields;
 use tabmq_queues::{Message, Value as Jms};
 use tabmq_selector::Operand;
 
-use super::ids;
+use super::ids::{self, string};
 use super::inbound::{ANNOTATION, DEFAULT_PRIORITY, JAVA_OBJECT, PROPERTIES};
 use crate::sections::{Sections, header, property};
 use crate::stored;
@@ -30,14 +30,6 @@ pub fn encode(dispatch: &Dispatch, stored: &Message, date: Instant) -> Bytes {
         }
     }
     to.into()
-}
-
-/// A string must be UTF-8, or a client may refuse the whole message.
-pub fn string(text: &Bytes) -> Value {
-    match std::str::from_utf8(text) {
-        Ok(_) => Value::String(text.clone()),
-        Err(_) => Value::string(&*String::from_utf8_lossy(text)),
-    }
 }
 
 fn write_header(dispatch: &Dispatch, mut header: Fields, date: i64, to: &mut Vec<u8>) {

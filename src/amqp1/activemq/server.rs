@@ -1,73 +1,22 @@
 //! The server's side: the login, each request of the endpoint, and the answers, which leave in order after their commits.
 
-use std::collections::VecDeque;
-
 use bytes::Bytes;
-use tabmq_base::sorted::SortedMap;
-use tabmq_jms::limits::BODY_BYTES_MAX;
 use tabmq_jms::{
-    ACTIVEMQ_VERSION, Client, ConsumerNumber, Context, Dispatch, Event, Exception, Linked, Login, Progress,
-    Verdict, Wire, authenticate,
+    ACTIVEMQ_VERSION, Client, Context, Dispatch, Event, Exception, Linked, Login, Progress, Verdict, Wire,
+    authenticate,
 };
 
 use super::links::{Link, Role};
-use super::outbound;
-use crate::endpoint::{Endpoint, LinkId, Offer, Request, Socket};
+use super::{ActiveMq, Reply, outbound};
+use crate::endpoint::{LinkId, Request, Socket};
 use crate::error::{Condition, Error};
 use crate::frame::HEARTBEAT;
-use crate::performatives::{Attach, Open};
+use crate::performatives::Open;
 use crate::types::{Fields, Value, code};
 
-/// The most bytes of a message with all its sections, and of what the queues keep of it.
-pub(super) const MESSAGE_BYTES_MAX: usize = BODY_BYTES_MAX + (256 << 10);
-pub(super) const INTERNAL_ERROR: Condition = Condition::new("internal-error");
-
-/// What is to be sent when the JMS client has answered.
-#[derive(Debug, Clone)]
-pub(super) enum Reply {
-    Attach(LinkId, Box<Attach>),
-    /// The delivery's id unless it is settled, and its state if all is well.
-    Transfer(LinkId, Option<u32>, Value),
-    Detach(LinkId),
-    Close,
-}
-
-/// The state of one connection.
-#[derive(Debug, Clone)]
-pub struct ActiveMq {
-    pub(super) endpoint: Endpoint,
-    user: String,
-    /// What `Socket::is_blocked` was at the last `read`.
-    was_blocked: bool,
-    replies: VecDeque<Reply>,
-    pub(super) links: SortedMap<LinkId, Link>,
-    pub(super) consumers: SortedMap<ConsumerNumber, LinkId>,
-    /// The messages that the server itself is to settle: the sequence number, and whether it was sent.
-    own_settlements: Vec<(ConsumerNumber, u64, bool)>,
-    pub(super) last_transaction: u64,
-}
+const INTERNAL_ERROR: Condition = Condition::new("internal-error");
 
 impl ActiveMq {
-    /// `is_in_process`: the host reports the client's end, so it may be silent for any time.
-    pub fn new(is_in_process: bool) -> Self {
-        let offer = Offer {
-            channel_max: 32_767,
-            handle_max: 65_535,
-            message_bytes_max: MESSAGE_BYTES_MAX,
-            is_in_process,
-        };
-        Self {
-            endpoint: Endpoint::new(offer),
-            user: String::new(),
-            was_blocked: false,
-            replies: VecDeque::new(),
-            links: SortedMap::new(),
-            consumers: SortedMap::new(),
-            own_settlements: Vec::new(),
-            last_transaction: 0,
-        }
-    }
-
     /// Ends a request of the JMS client.
     pub(super) fn answer(
         &mut self,

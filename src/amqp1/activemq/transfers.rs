@@ -6,13 +6,11 @@ use tabmq_jms::{Address, Client, Context, Error, Linked, Sending, Verdict};
 
 use super::inbound::{self, malformed};
 use super::links::{Link, Role, parse_address};
-use super::server::{ActiveMq, Reply};
+use super::{ActiveMq, NO_XA, Reply};
 use crate::endpoint::LinkId;
 use crate::performatives::{Outcome, State, accepted};
 use crate::sections::{Sections, property};
 use crate::types::{Fields, Value, code};
-
-pub const NO_XA: &str = "XA transactions are not supported by tabmq; use a local transaction";
 
 impl ActiveMq {
     pub(super) fn transfer(

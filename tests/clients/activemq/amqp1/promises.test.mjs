@@ -14,9 +14,9 @@ const header = { durable: true }
 const bodies = (deliveries) => deliveries.map(bodyOf).join(' ')
 
 test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
-  const { cluster, activemqAmqpUrl, stompUrl, crash } = await startTabmq(t, { activemqAmqpPort: 0 })
-  async function connect() {
-    const peer = new Peer(activemqAmqpUrl)
+  const { cluster, activemqAmqpUrl, amqpUrl, stompUrl, crash } = await startTabmq(t, { activemqAmqpPort: 0 })
+  async function connect(url = activemqAmqpUrl) {
+    const peer = new Peer(url)
     defer(t, () => peer.socket.destroy())
     await peer.logIn()
     await peer.open({ container: '' })
@@ -51,6 +51,21 @@ test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
       const intact = names.filter((name, at) => isIntact(deliveries[at], name))
       assert.deepEqual(intact, names, queue)
       assert.match(showMessage(deliveries[0].bytes, ['header', 'annotations']), added)
+    }
+  })
+
+  await t.test("the bare message crosses to and from RabbitMQ's dialect", async () => {
+    const [activemq, rabbitmq] = [await connect(), await connect(amqpUrl)]
+    for (const [from, target, to, source] of /** @type {const} */ ([
+      [activemq, 'crossing', rabbitmq, '/queues/crossing'],
+      [rabbitmq, '/queues/crossing', activemq, 'crossing'],
+    ])) {
+      await send(from, target, ...Object.values(BARE))
+      const [names, link] = [Object.keys(BARE), await to.receiver(source, { sendMode: 1 })]
+      const deliveries = await link.take(names.length)
+      const intact = names.filter((name, at) => isIntact(deliveries[at], name))
+      assert.deepEqual(intact, names, source)
+      await link.detach()
     }
   })
 
