@@ -13,7 +13,6 @@
 
 mod activemq;
 mod endpoint;
-mod error;
 pub mod frame;
 mod limits;
 mod performatives;
@@ -24,3 +23,4 @@ pub mod types;
 
 pub use activemq::ActiveMq;
 pub use error::Error;
+use types::error;

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::Value;
-use crate::error::{Condition, Error};
+use super::error::{Condition, Error};
 
 /// A field that is missing is null.
 #[derive(Debug, Clone, PartialEq)]

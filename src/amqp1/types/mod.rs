@@ -1,6 +1,7 @@
 //! AMQP's type system (part 1 of the specification).
 
 pub mod code;
+pub(crate) mod error;
 mod fields;
 mod read;
 mod value;

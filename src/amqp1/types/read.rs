@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::Value;
-use crate::error::{Condition, Error};
+use super::error::{Condition, Error};
 use crate::limits::{DEPTH_MAX, VALUES_MAX};
 
 /// Reads one value after another.

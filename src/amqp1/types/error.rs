@@ -1,6 +1,6 @@
 //! The errors that end a delivery, a link or a connection.
 
-use crate::types::{Value, code};
+use super::{Value, code};
 
 /// The conditions of the specification, without their prefix `amqp:`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
