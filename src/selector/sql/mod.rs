@@ -5,6 +5,8 @@
 
 mod evaluate;
 mod parser;
+#[cfg(test)]
+mod tests;
 mod tokens;
 
 pub use tokens::{Name, PROPERTIES, binary};

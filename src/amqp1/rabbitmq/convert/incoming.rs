@@ -13,8 +13,8 @@ use crate::stored;
 use crate::types::{Value, code};
 
 /// The most bytes outside a body, both as they were sent and as 0-9-1 writes them. There they must fit a frame of 128 KiB, with
-/// the headers that the server adds.
-pub(super) const PROPERTIES_BYTES_MAX: usize = 120 << 10;
+/// the headers of deaths and of `modified`.
+pub(super) const PROPERTIES_BYTES_MAX: usize = 100 << 10;
 /// The most annotations and application properties together. Tables are searched from their beginning.
 pub(super) const ENTRIES_MAX: usize = 1024;
 
@@ -56,7 +56,7 @@ pub fn annotations(annotations: &Value) -> Table {
 
 fn check(sections: &Sections) -> Result<(), Error> {
     check_size(sections.payload.len() - sections.body.len())?;
-    if sections.annotations.entries().len() + sections.application_properties.entries().len() > ENTRIES_MAX {
+    if entries(sections) > ENTRIES_MAX {
         let text = format!("a message has more than {ENTRIES_MAX} annotations and application properties");
         return Err(Condition::MESSAGE_SIZE_EXCEEDED.because(text));
     }
@@ -65,6 +65,10 @@ fn check(sections: &Sections) -> Result<(), Error> {
         Some(Value::List(keys)) if keys.iter().all(|key| matches!(key, Value::String(_))) => Ok(()),
         Some(_) => Err(Condition::INVALID_FIELD.because("the annotation 'x-cc' must be a list of strings")),
     }
+}
+
+pub(super) fn entries(sections: &Sections) -> usize {
+    sections.annotations.entries().len() + sections.application_properties.entries().len()
 }
 
 fn check_size(bytes: usize) -> Result<(), Error> {
@@ -96,7 +100,7 @@ fn properties(sections: &Sections) -> Result<Properties, Error> {
         message_id: id(get(property::MESSAGE_ID)),
         timestamp: seconds(get(property::CREATION_TIME)),
         kind: annotation(BASIC_TYPE).and_then(short),
-        user_id: user_id(get(property::USER_ID))?,
+        user_id: user_id(sections)?,
         app_id: short(get(property::GROUP_ID)),
         cluster_id: None,
     })
@@ -147,8 +151,8 @@ fn reply_to(address: &Bytes) -> Option<Bytes> {
 }
 
 /// It is never left out, because the queues must check what a consumer will see.
-fn user_id(id: &Value) -> Result<Option<Bytes>, Error> {
-    match id {
+pub(super) fn user_id(sections: &Sections) -> Result<Option<Bytes>, Error> {
+    match sections.properties.get(property::USER_ID) {
         Value::Null => Ok(None),
         Value::Binary(id) | Value::String(id) if id.len() <= SHORT_BYTES_MAX => Ok(Some(id.clone())),
         _ => Err(Condition::INVALID_FIELD.because("user-id must be a binary of at most 255 bytes")),

@@ -16,7 +16,7 @@ const STRING_BYTES_MAX: usize = 4096;
 
 /// The payload of a transfer.
 pub fn from_queues(delivery: &Delivery) -> Bytes {
-    let (message, sections) = (&*delivery.message, stored::restore(&delivery.message));
+    let (message, sections) = (&*delivery.message, original(&delivery.message));
     let bare = sections.as_ref().map(|sections| &sections.payload[sections.bare..]);
     let annotations = annotations(delivery, sections.as_ref());
     let mut payload = Vec::with_capacity(256 + bare.unwrap_or(&message.body).len());
@@ -31,10 +31,19 @@ pub fn from_queues(delivery: &Delivery) -> Bytes {
 
 /// The properties and the application properties that a client would receive.
 pub fn bare_properties(message: &Message) -> (Fields, Value) {
-    match stored::restore(message) {
+    match original(message) {
         Some(sections) => (sections.properties, sections.application_properties),
         None => (properties(&message.properties), application_properties(message)),
     }
+}
+
+/// ActiveMQ's dialect stores sections too, but checks neither `user-id` nor the number of entries.
+fn original(message: &Message) -> Option<Sections> {
+    stored::restore(message).filter(|sections| {
+        let is_checked = |id: Option<Bytes>| id.is_none() || id == message.properties.user_id;
+        incoming::user_id(sections).is_ok_and(is_checked)
+            && incoming::entries(sections) <= incoming::ENTRIES_MAX
+    })
 }
 
 fn header(delivery: &Delivery, has_died: bool) -> Value {

@@ -3,6 +3,8 @@
 
 mod properties;
 mod sql;
+#[cfg(test)]
+mod tests;
 
 use std::sync::Arc;
 
