@@ -39,10 +39,11 @@ impl Publish {
         let wrong = |cause: &dyn std::fmt::Display| {
             Code::FRAME_ERROR.because(format!("cannot decode the properties: {cause}"))
         };
-        let properties = codec::read_properties(&mut self.properties).map_err(|cause| wrong(&cause))?;
+        let mut properties = codec::read_properties(&mut self.properties).map_err(|cause| wrong(&cause))?;
         if !self.properties.is_empty() {
             return Err(wrong(&"bytes follow the last one"));
         }
+        tabmq_queues::amqp1::drop_sections(&mut properties);
         Ok(Message { exchange: self.exchange, routing_key: self.routing_key, properties, body: self.body })
     }
 }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use bytes::{BufMut, Bytes};
-use tabmq_queues::{Delivery, Message, Properties, codec};
+use tabmq_queues::{Delivery, Message, Properties, amqp1, codec};
 
 use crate::frame::{self, BASIC_CLASS, Kind};
 use crate::limits::FRAME_BYTES_MIN;
@@ -152,6 +152,9 @@ pub fn count(messages: u64) -> u32 {
 
 fn properties_of(delivery: &Delivery) -> Cow<'_, Properties> {
     let mut properties = Cow::Borrowed(&delivery.message.properties);
+    if amqp1::has_sections(&properties) {
+        amqp1::drop_sections(properties.to_mut());
+    }
     for (name, value) in &delivery.extra_headers.0 {
         properties.to_mut().headers.get_or_insert_default().set(name, value.clone());
     }

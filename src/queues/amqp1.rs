@@ -1,6 +1,43 @@
 //! What the queues know of messages from AMQP 1.0.
 
-/// The reserved header with a message's original sections. Other protocols neither show nor accept it.
+use std::ops::Range;
+
+use crate::{Message, Properties};
+
+/// The reserved header with a message's original sections. Other protocols neither show nor accept it: a forged one would get
+/// past the check of `user_id`.
 pub const SECTIONS: &str = "x-tabmq-amqp-1.0";
 /// The `type` of a message whose body is encoded sections: a value or sequences, and the footer.
 pub const ENCODED: &str = "amqp-1.0";
+
+/// The three ways to write the descriptor of a value section.
+const VALUE: [&[u8]; 3] = [b"\0\x53\x77", b"\0\x80\0\0\0\0\0\0\0\x77", b"\0\xa3\x11amqp:amqp-value:*"];
+
+/// True if these properties have the reserved header.
+pub fn has_sections(properties: &Properties) -> bool {
+    properties.headers.as_ref().is_some_and(|headers| headers.get(SECTIONS).is_some())
+}
+
+/// Removes the reserved header, and the table if it had no other.
+pub fn drop_sections(properties: &mut Properties) {
+    if has_sections(properties) {
+        properties.headers.take_if(|headers| headers.remove(SECTIONS).is_some() && headers.0.is_empty());
+    }
+}
+
+/// Where the text is in a body that is an encoded string. If the body was cut, the text ends beyond it.
+pub fn string_in(message: &Message) -> Option<Range<usize>> {
+    message.properties.kind.as_ref().filter(|kind| *kind == ENCODED)?;
+    let (length, text) = match *VALUE.iter().find_map(|descriptor| message.body.strip_prefix(*descriptor))? {
+        [0xa1, length, ref text @ ..] => (length.into(), text),
+        [0xb1, a, b, c, d, ref text @ ..] => (u32::from_be_bytes([a, b, c, d]) as usize, text),
+        _ => return None,
+    };
+    let start = message.body.len() - text.len();
+    Some(start..start.checked_add(length)?)
+}
+
+/// A body as the page shows it: the text of an encoded string, and else all of it.
+pub fn shown_body(message: &Message) -> &[u8] {
+    string_in(message).and_then(|text| message.body.get(text)).unwrap_or(&message.body)
+}

@@ -8,14 +8,17 @@ use std::str::FromStr;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
 use serde_json::{Map, Value as Json, json};
-use tabmq_queues::{Error, Message, MessageId, Properties, Table, Value};
+use tabmq_queues::{Error, Message, MessageId, Properties, Table, Value, amqp1};
 
 use crate::messages::message::check_properties;
 use crate::request::json::{DEPTH_MAX, Fields, SHORT_BYTES_MAX, invalid, wrong};
 
 /// `body_bytes` is the size of the whole body, of which the first `shown` bytes are given.
+///
+/// `has_sections` says that the reserved header of AMQP 1.0 was left out. `text` has the start and the end of an encoded string.
 pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: usize) -> Json {
     let mut properties = message.properties.clone();
+    amqp1::drop_sections(&mut properties);
     let mut fields = Map::new();
     let mut add =
         |name: &str, value: Option<Json>| fields.extend(value.map(|value| (name.to_owned(), value)));
@@ -25,15 +28,22 @@ pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: 
     for (name, text) in texts(&mut properties) {
         add(name, text.as_deref().map(text_json));
     }
-    json!({
+    let mut json = json!({
         "id": id.0,
         "exchange": &*message.exchange,
         "routing_key": text_json(&message.routing_key),
         "properties": Json::Object(fields),
-        "headers": message.properties.headers.as_ref().map(table_json),
+        "headers": properties.headers.as_ref().map(table_json),
         "payload": BASE64_STANDARD.encode(&message.body[..shown.min(message.body.len())]),
         "payload_bytes": body_bytes,
-    })
+    });
+    if amqp1::has_sections(&message.properties) {
+        json["has_sections"] = true.into();
+    }
+    if let Some(text) = amqp1::string_in(message).filter(|text| text.end <= body_bytes) {
+        json["text"] = Json::Array(vec![text.start.into(), text.end.into()]);
+    }
+    json
 }
 
 /// The reverse of `message_json`. It refuses a body that is cut.
@@ -54,6 +64,7 @@ pub fn message_of(fields: Fields) -> Result<Message, Error> {
     for (name, text) in texts(&mut properties) {
         *text = given.get(name).map(|value| short_of(name, value)).transpose()?;
     }
+    amqp1::drop_sections(&mut properties);
     check_properties(&properties)?;
     let exchange = crate::request::json::short("exchange", fields.text("exchange")?.unwrap_or(""))?.into();
     let routing_key = fields.get("routing_key").map(|key| short_of("routing_key", key)).transpose()?;

@@ -3,7 +3,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
 use serde_json::{Value as Json, json};
-use tabmq_queues::{Delivery, Error, Message, Properties};
+use tabmq_queues::{Delivery, Error, Message, Properties, amqp1};
 
 use crate::request::json::{Fields, invalid, merged, short, table_json, text_json};
 
@@ -33,7 +33,8 @@ pub fn message_of(fields: Fields, exchange: &str) -> Result<Message, Error> {
         }
         other => return Err(invalid(format!("'payload_encoding' must be string or base64, not {other}"))),
     };
-    let properties = properties_of(fields.object("properties")?)?;
+    let mut properties = properties_of(fields.object("properties")?)?;
+    amqp1::drop_sections(&mut properties);
     check_properties(&properties)?;
     Ok(Message { exchange: exchange.into(), routing_key, properties, body: body.into() })
 }
@@ -93,7 +94,8 @@ pub fn payload_json(body: &[u8], format: Format) -> Json {
 }
 
 fn properties_json(delivery: &Delivery) -> Json {
-    let properties = &delivery.message.properties;
+    let mut properties = delivery.message.properties.clone();
+    amqp1::drop_sections(&mut properties);
     let text = |bytes: &Option<Bytes>| bytes.as_deref().map(text_json);
     let extra = Some(&delivery.extra_headers).filter(|extra| !extra.0.is_empty());
     let mut json = json!({

@@ -139,7 +139,8 @@ pub(crate) fn connections(queues: &Queues, vhost: &str) -> Json {
 pub(crate) fn message_json(queues: &Queues, view: EntryView) -> Json {
     let message = queues.message_in_memory(view.id);
     let text = message.map(|message| {
-        let start = message.body.get(..TEXT_BYTES_MAX).unwrap_or(&message.body);
+        let body = tabmq_queues::amqp1::shown_body(message);
+        let start = body.get(..TEXT_BYTES_MAX).unwrap_or(body);
         // The cut can fall within a character.
         String::from_utf8_lossy(start).trim_end_matches('\u{fffd}').to_owned()
     });

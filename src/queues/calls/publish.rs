@@ -334,7 +334,7 @@ impl Queues {
             connection: origin.connection,
             cause: origin.cause,
             routing_key: String::from_utf8_lossy(&message.routing_key).into(),
-            text: beginning(&message.body),
+            text: beginning(crate::amqp1::shown_body(message)),
             exchanges: route.exchanges.clone(),
             queues: queues.map(|queue| queue.name.clone()).collect(),
         });

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use tabmq_base::time::Instant;
 
 use super::state::Shovel;
-use crate::{Delivery, Message, Properties, Table, Value};
+use crate::{Delivery, Message, Properties, Table, Value, amqp1};
 
 const HOPS: &str = "x-shovelled";
 /// The most entries of that header, which would grow without end in a cycle of shovels.
@@ -14,6 +14,9 @@ impl Shovel {
     pub fn outgoing(&self, delivery: &Delivery, now: Instant, cluster: &str) -> Message {
         let (spec, old) = (&self.spec, &delivery.message);
         let mut properties = overlay(spec.properties.clone(), old.properties.clone());
+        if changes_bare_message(&spec.properties, &old.properties) {
+            amqp1::drop_sections(&mut properties);
+        }
         let mut set = |name: &[u8], value| properties.headers.get_or_insert_default().set(name, value);
         delivery.extra_headers.0.iter().for_each(|(name, value)| set(name, value.clone()));
         if spec.adds_forward_headers {
@@ -45,6 +48,12 @@ impl Shovel {
         let fields = own.into_iter().chain(self.spec.endpoints());
         Value::Table(Table::from_iter(fields.map(|(name, text)| (name.replace('_', "-"), Value::text(text)))))
     }
+}
+
+/// In AMQP 1.0, the delivery mode, the priority and the expiration are outside the bare message.
+fn changes_bare_message(set: &Properties, own: &Properties) -> bool {
+    let set = Properties { delivery_mode: None, priority: None, expiration: None, ..set.clone() };
+    amqp1::has_sections(own) && overlay(set, own.clone()) != *own
 }
 
 fn overlay(set: Properties, own: Properties) -> Properties {

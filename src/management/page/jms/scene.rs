@@ -137,7 +137,11 @@ fn subscription_json(arguments: &Table) -> Json {
 fn jms_message_json(queues: &Queues, view: EntryView) -> Json {
     let Some(message) = queues.message_in_memory(view.id) else { return message_json(queues, view) };
     let headers = message.properties.headers.iter().flat_map(|headers| &headers.0);
-    let is_own = |name: &[u8]| !name.starts_with(fields::PREFIX.as_bytes()) && !name.starts_with(b"JMSX");
+    let is_own = |name: &[u8]| {
+        name != tabmq_queues::amqp1::SECTIONS.as_bytes()
+            && !name.starts_with(fields::PREFIX.as_bytes())
+            && !name.starts_with(b"JMSX")
+    };
     let properties = headers.filter(|(name, _)| is_own(name)).take(PROPERTIES_MAX).map(|(name, value)| {
         let value = String::from_iter(value.to_string().chars().take(VALUE_CHARS_MAX));
         format!("{}={value}", String::from_utf8_lossy(name))

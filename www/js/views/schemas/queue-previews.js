@@ -1,7 +1,7 @@
 // Decodes the bodies of queued messages, of which lists and pictures have only the beginning.
 import { traffic } from '../../queues/traffic.js'
 import { readOne } from '../messages/queues/api.js'
-import { bodyOf, compressionIn, isCut } from '../messages/queues/exact.js'
+import { compressionIn, isCut, shownBody } from '../messages/queues/exact.js'
 import { previewing } from './previews.js'
 
 /**
@@ -18,7 +18,8 @@ export const queuesOf = (message, shown) =>
 
 /** @param {Pick<Place, 'vhost' | 'queues'>} place @param {Content} content @returns {import('./decode.js').Stored} */
 export const storedBody = ({ vhost, queues }, content) => ({
-  ...{ bytes: bodyOf(content), size: content.payload_bytes, compression: compressionIn(content) },
+  ...shownBody(content),
+  compression: compressionIn(content),
   scopes: queues.map((name) => ({ part: 'body', name, vhost })),
 })
 

@@ -13,6 +13,7 @@ import { ENCODING_HEADER, compressionNamed } from '../compressed.js'
  * @property {Header[] | null} headers
  * @property {string} payload base64; only the beginning, if it has fewer than `payload_bytes`
  * @property {number} payload_bytes
+ * @property {[start: number, end: number]} [text] its place in a body that is a string value of AMQP 1.0
  * @typedef {Content & { id: number, state: 'ready' | 'pending' | 'unacked', delivered_before: boolean,
  *   expires_at: number | null }} Queued
  */
@@ -56,6 +57,27 @@ const bodies = new WeakMap()
 export function bodyOf(content) {
   const body = bodies.get(content) ?? fromBase64(content.payload)
   bodies.set(content, body)
+  return body
+}
+
+/** @type {WeakMap<Content, { bytes: Uint8Array, size: number }>} */
+const texts = new WeakMap()
+
+/** The body as it is shown, and its whole size. A string value of AMQP 1.0 loses its encoding. @param {Content} content */
+export function shownBody(content) {
+  if (!content.text) return { bytes: bodyOf(content), size: content.payload_bytes }
+  const [start, end] = content.text
+  const text = texts.get(content) ?? { bytes: bodyOf(content).subarray(start, end), size: end - start }
+  texts.set(content, text)
+  return text
+}
+
+/** A text as a string value of AMQP 1.0. @param {Uint8Array} text */
+export function stringValue(text) {
+  const body = new Uint8Array(8 + text.length)
+  body.set([0x00, 0x53, 0x77, 0xb1])
+  new DataView(body.buffer).setUint32(4, text.length)
+  body.set(text, 8)
   return body
 }
 
@@ -145,7 +167,7 @@ export function rowOf(content, properties) {
   const { exchange, routing_key, headers, properties: own } = content
   return {
     key: fromExact(routing_key),
-    value: bodyOf(content),
+    value: shownBody(content).bytes,
     // Of two headers with one name, the first counts.
     headers: Object.fromEntries(
       (headers ?? []).map(([name, type, one]) => [plain(name), headerBytes(type, one)]).reverse(),

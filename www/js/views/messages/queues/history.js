@@ -4,7 +4,7 @@ import { shortenName } from '../../../queues/traffic-watch.js'
 import { historyOf, traffic } from '../../../queues/traffic.js'
 import { exchangeName } from '../../picture/queues/cards.js'
 import { isDate, preview } from '../bytes.js'
-import { bodyOf, deathsOf, plain } from './exact.js'
+import { deathsOf, plain, shownBody } from './exact.js'
 import { destinationOf, diedIn } from './jms.js'
 
 /**
@@ -81,7 +81,7 @@ export function hopOf(message, ref) {
       origin?.queues.map((one) => queueLabel(one, ref)).join(', ') ||
       plain(content?.routing_key || content?.exchange || '?'),
     outcome: [[...receivers].join(', '), outcomes.join(', ')].filter(Boolean).join(' · '),
-    text: (content && preview(bodyOf(content), content.payload_bytes)) ?? '',
+    text: (content && preview(shownBody(content).bytes, shownBody(content).size)) ?? '',
     ref: id === ref.id ? null : { vhost, id, jms: ref.jms, labelOf: ref.labelOf },
   }
 }

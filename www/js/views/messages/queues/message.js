@@ -12,7 +12,7 @@ import { factList } from '../viewer.js'
 import { queuesOf, storedBody } from '../../schemas/queue-previews.js'
 import { actionsOn } from './actions.js'
 import { readOne } from './api.js'
-import { bodyOf, isCut, plain, rowOf, textOf, typeName } from './exact.js'
+import { isCut, plain, rowOf, shownBody, textOf, typeName } from './exact.js'
 import { historyOfAll, hopOf, queueLabel, relatedTo } from './history.js'
 import { classOf, fieldsOf, isReserved, timeOf } from './jms.js'
 import { resendMessage } from './resend.js'
@@ -179,8 +179,7 @@ class QueueMessage extends View {
         {
           name: 'value',
           label,
-          bytes: bodyOf(content),
-          size: content.payload_bytes,
+          ...shownBody(content),
           stored: storedBody({ ...ref, queues }, content),
         },
       ],

@@ -6,7 +6,7 @@ import { field, needed, wholeNumber } from '../../../kit/field.js'
 import { Data, resend } from '../resend.js'
 import { storedBody } from '../../schemas/queue-previews.js'
 import { publish } from './api.js'
-import { INTEGERS, TYPES, beforeDeaths, editedText, plain, typeName, valueOf } from './exact.js'
+import { INTEGERS, TYPES, beforeDeaths, editedText, plain, stringValue, typeName, valueOf } from './exact.js'
 import { destinationOf, diedIn, headerText, isReserved } from './jms.js'
 
 /**
@@ -170,13 +170,14 @@ export async function resendMessage(place, original) {
         ...own,
         ...reserved.map((one) => (isBodiless(one) ? /** @type {Header} */ ([one[0], one[1], 'text']) : one)),
       ]
+      const isStringValue = content.text && now.type === values.type && !body.encoder.hasOtherSchema
       const { routed } = await publish(vhost, {
         exchange: now.exchange === values.exchange ? content.exchange : now.exchange,
         routing_key: now.key === values.key ? content.routing_key : now.key,
         ...(jms && { destination: `${now.kind}://${now.name}` }),
         properties: propertiesOf(now),
         headers: headers.length || content.headers ? headers : null,
-        payload: toBase64(bytes),
+        payload: toBase64(isStringValue ? stringValue(bytes) : bytes),
       })
       if (jms) return { text: t('messages.resentTo', { destination: `${now.kind}://${now.name}` }) }
       return { text: t(routed ? 'messages.resent' : 'messages.resentUnroutable'), isBad: !routed }

@@ -11,7 +11,7 @@ import { mayBeEncoded } from '../../schemas/decode.js'
 import { schemaTag } from '../../schemas/previews.js'
 import { queuePreview, queuesOf, storedBody } from '../../schemas/queue-previews.js'
 import { read } from './api.js'
-import { bodyOf, failedIn, isCut, plain, rowOf } from './exact.js'
+import { bodyOf, failedIn, isCut, plain, rowOf, shownBody } from './exact.js'
 import { clientName, outcomesOf, queueLabel, shortName } from './history.js'
 import { destinationOf, diedIn, fieldsOf, headerText, isReserved } from './jms.js'
 import { QUEUE_FILES } from './lines.js'
@@ -41,13 +41,11 @@ function bodyCell(columns, place, content, jms, tags = '') {
   const title = t(jms ? 'messages.propertyCount' : 'records.headerCount', { count })
   // A job with attachments begins with a line of JSON.
   const end = content.properties.content_type === 'application/vnd.tabmq.job' ? bodyOf(content).indexOf(0x0a) : -1
-  const stored = storedBody(place, content)
+  const [whole, stored] = [shownBody(content), storedBody(place, content)]
   const decoded = mayBeEncoded(stored) ? queuePreview(place, content.payload, content) : undefined
-  const shown = decoded?.bytes ? decoded : inflatedStart(bodyOf(content), stored.compression, isCut(content))
+  const shown = decoded?.bytes ? decoded : inflatedStart(whole.bytes, stored.compression, isCut(content))
   const [body, size] =
-    end < 0
-      ? [shown?.bytes ?? bodyOf(content), shown?.size ?? content.payload_bytes]
-      : [bodyOf(content).subarray(0, end), end]
+    end < 0 ? [shown?.bytes ?? whole.bytes, shown?.size ?? whole.size] : [bodyOf(content).subarray(0, end), end]
   return html`<span class="body"
     >${columns.cells(jsonOf(body, size))}${tags}${schemaTag(decoded)}${count ? html`<b class="tag" title=${title}>+${count}</b> ` : ''}${columns.text('value', preview(body, size) ?? '')}</span
   >`

@@ -1,0 +1,115 @@
+// The bare message of AMQP 1.0 stays whole in the queue server, and other protocols can neither see nor forge what keeps it.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { openQueues } from '../../../dist/sdk/amqp.node.js'
+import { shownBody } from '../../../www/js/views/messages/queues/exact.js'
+import { Peer } from '../../clients/amqp1/peer.mjs'
+import { described, encode, encodeMessage, showMessage, symbol, types, ulong } from '../../clients/amqp1/values.mjs'
+import { defer, open, until } from '../../support/node.mjs'
+import { Stomp } from '../../support/stomp.mjs'
+import { ONE_BROKER, channelOf, counts, get } from './tools.mjs'
+
+const RESERVED = 'x-tabmq-amqp-1.0'
+const TRACEPARENT = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`
+/** Wide encodings, a symbolic descriptor and a footer. */
+const BARE = encode(
+  described('amqp:properties:list', [ulong(7), null, null, types.Str32('subject')]),
+  described(0x74, { z: types.Long(1), char: types.CharUTF32(0xd55c), traceparent: types.Str32(TRACEPARENT) }),
+  described(0x77, types.Str32('한글')),
+  described(0x78, types.wrap_symbolic_map({ 'x-opt-sum': symbol('s') })),
+)
+const HEAD = encodeMessage({ header: { durable: true }, annotations: { 'x-own': symbol('s'), 'x-delay': 1 } })
+
+/** @param {import('node:test').TestContext} t */
+async function start(t) {
+  const cluster = await open(t, ONE_BROKER)
+  const queues = await openQueues(cluster)
+  const { amqpUrl = '', stompUrl = '' } = await cluster.listen({ amqpPort: 0, stompPort: 0, stompDialect: 'rabbitmq' })
+  /** @param {string} method @param {string} path @param {object} [body] */
+  async function api(method, path, body = undefined) {
+    const response = await queues.api(method, `/api/${path}`, body)
+    assert.ok(response.status < 300, `${path}: ${JSON.stringify(response.body)}`)
+    return response.body
+  }
+  async function connect() {
+    const peer = new Peer(amqpUrl)
+    defer(t, () => peer.socket.destroy())
+    await peer.logIn()
+    await peer.open({ container: 'test' })
+    return peer
+  }
+  return { cluster, queues, stompUrl, api, connect }
+}
+
+test('a bare message arrives byte for byte, and no other protocol sees or forges its header', async (t) => {
+  const { cluster, queues, stompUrl, api, connect } = await start(t)
+  const declare = (name, args = {}) => api('PUT', `queues/%2F/${name}`, { durable: true, arguments: args })
+  const holds = (name) => until(`a message in ${name}`, async () => (await counts(queues))[name] === 1)
+  const shovel = (from, to, more = {}) =>
+    api('PUT', `parameters/shovel/%2F/${from}`, {
+      value: { 'src-uri': 'amqp://', 'src-queue': from, 'dest-uri': 'amqp://', ...to, ...more },
+    })
+  await api('PUT', 'exchanges/%2F/later', { type: 'x-delayed-message', arguments: { 'x-delayed-type': 'fanout' } })
+  await declare('work', { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' })
+  await declare('log', { 'x-queue-type': 'stream' })
+  for (const name of ['dead', 'moved', 'kept', 'old', 'edit', 'edited', 'forged', 'matched']) await declare(name)
+  await api('POST', 'bindings/%2F/e/later/q/work', {})
+  for (const name of ['log', 'kept', 'old', 'edit']) await api('POST', `bindings/%2F/e/amq.fanout/q/${name}`, {})
+  await api('POST', 'bindings/%2F/e/amq.fanout/e/amq.headers', {})
+  const matching = { 'x-match': 'any-with-x', [RESERVED]: null }
+  await (await channelOf(t, queues)).bindQueue('matched', 'amq.headers', '', matching)
+
+  let peer = await connect()
+  assert.equal(await (await peer.sender('/exchanges/later')).send(Buffer.concat([HEAD, BARE])), 'accepted')
+  const worker = await peer.receiver('/queues/work')
+  worker.settle(await worker.take(), 'rejected')
+  await holds('dead')
+  await api('POST', 'tabmq/queues/%2F/dead/retry', {})
+  worker.settle(await worker.take(), 'rejected')
+  await holds('dead')
+  const [id] = (await api('GET', 'tabmq/queues/%2F/dead/ids')).ready
+  const [content] = (await api('POST', 'tabmq/queues/%2F/dead/read', { ids: [id] })).messages
+  assert.equal(String(Buffer.from(shownBody(content).bytes)), '한글')
+  assert.deepEqual(
+    content.headers.find(([name]) => name === 'traceparent'),
+    ['traceparent', 'longstr', TRACEPARENT],
+  )
+  await api('POST', `tabmq/queues/%2F/dead/messages/${id}/move`, { queue: 'moved' })
+  await shovel('moved', { 'dest-exchange': 'amq.fanout' }, { 'dest-publish-properties': { priority: 3 } })
+  await shovel('edit', { 'dest-queue': 'edited' }, { 'dest-publish-properties': { message_id: 'new' } })
+  await holds('edited')
+  await until('the stream has it', async () => (await counts(queues)).log === 1)
+
+  const file = await cluster.snapshot()
+  await cluster.reset()
+  await cluster.restore(file)
+  await queues.kill()
+  await queues.start()
+  peer = await connect()
+  const take = async (source) => (await (await peer.receiver(source)).take())[0].bytes
+  const first = { 'rabbitmq:stream-offset-spec': 'first' }
+  for (const source of ['/queues/kept', { address: '/queues/log', filter: first }]) {
+    const bytes = await take(source)
+    assert.deepEqual(bytes.subarray(-BARE.length), BARE)
+    assert.match(showMessage(bytes), /priority=3.*:count=ulong\(2\).*:x-own=:s /)
+  }
+  assert.equal(showMessage(await take('/queues/edited'), ['properties']), 'properties(messageId="new")')
+  assert.equal((await counts(queues)).matched, 0)
+
+  const channel = await channelOf(t, queues)
+  const stomp = await Stomp.open(stompUrl, { login: 'guest', passcode: 'guest' })
+  defer(t, () => stomp.socket.destroy())
+  const overHttp = await api('POST', 'queues/%2F/old/get', { count: 1, ackmode: 'ack_requeue_true', encoding: 'auto' })
+  const delivery = await get(channel, 'old')
+  channel.nack(delivery)
+  await stomp.call('SUBSCRIBE', { id: 's', destination: '/amq/queue/old' })
+  for (const shown of [content, overHttp, delivery.properties, await stomp.take(1)].map((one) => JSON.stringify(one)))
+    assert.ok(shown.includes(TRACEPARENT) && !shown.includes(RESERVED), shown)
+
+  const forged = Buffer.concat([Buffer.from([1, 0, 0, 0, 0]), BARE])
+  channel.sendToQueue('forged', Buffer.from('real'), { headers: { [RESERVED]: forged } })
+  const headers = [[RESERVED, 'binary', forged.toString('base64')]]
+  await api('POST', 'tabmq/publish/%2F', { queue: 'forged', headers, payload: btoa('real') })
+  for (const { bytes } of await (await peer.receiver('/queues/forged')).take(2))
+    assert.equal(showMessage(bytes, ['properties', 'data']), 'data:b"real"')
+})
