@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value as Json, json};
 use tabmq_base::time::Instant;
 use tabmq_queues::access::Access;
-use tabmq_queues::{Export, MessageId, Name};
+use tabmq_queues::{Export, MessageId, Name, Value, amqp1};
 
 use crate::messages::exact;
 use crate::request::json::{Fields, merged};
@@ -26,7 +26,11 @@ pub fn exported_definitions(export: &Export) -> String {
 pub fn add_messages(export: &mut Export, queue: u64, response: &str) -> Result<(), String> {
     let response: Json = serde_json::from_str(response).map_err(|error| error.to_string())?;
     for entry in response["messages"].as_array().ok_or("the response has no messages")? {
-        let message = exact::message_of(Fields(entry)).map_err(|error| error.to_string())?;
+        let mut message = exact::message_of(Fields(entry)).map_err(|error| error.to_string())?;
+        if entry["has_sections"] == true {
+            // The export only counts this header.
+            message.properties.headers.get_or_insert_default().set(amqp1::SECTIONS, Value::Void);
+        }
         let id = entry["id"].as_u64().ok_or("a message has no id")?;
         export.add(queue, MessageId(id), entry["expires_at"].as_u64().map(Instant), &message);
     }

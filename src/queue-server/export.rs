@@ -16,7 +16,7 @@ use tabmq_protocol::records::decode_records;
 use tabmq_queues::codec::{write_long, write_properties, write_short, write_sized};
 use tabmq_queues::jms::fields;
 use tabmq_queues::settings::expiration;
-use tabmq_queues::{Export, Message, Record, Value, Waiting};
+use tabmq_queues::{Export, Message, Record, Value, Waiting, amqp1};
 
 use crate::topics::to_message;
 
@@ -25,6 +25,7 @@ const HAS_MORE_KEYS: u8 = 2;
 const HAS_OTHER_USER: u8 = 4;
 const HAS_OPENWIRE_BODY: u8 = 8;
 const LACKS_JOB_FILES: u8 = 16;
+const LOSES_SECTIONS: u8 = 32;
 /// RabbitMQ's limit: ten years.
 const EXPIRATION_MS_MAX: u64 = 315_360_000_000;
 
@@ -93,6 +94,8 @@ fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, delay_ms: Option<
     let has_openwire_body = body.is_some_and(|kind| matches!(&kind[..], b"map" | b"stream" | b"object"));
     let lacks_job_files = fields::text(&message, fields::JOB_FILES).is_some();
     let properties = &mut message.properties;
+    let loses_sections = amqp1::has_sections(properties);
+    amqp1::drop_sections(properties);
     let mut has_more_keys = false;
     for (name, value) in properties.headers.iter_mut().flat_map(|headers| &mut headers.0) {
         match (&name[..], value) {
@@ -109,6 +112,7 @@ fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, delay_ms: Option<
         (HAS_OTHER_USER, other_user.is_some()),
         (HAS_OPENWIRE_BODY, has_openwire_body),
         (LACKS_JOB_FILES, lacks_job_files),
+        (LOSES_SECTIONS, loses_sections),
     ];
     if let Some(id) = other_user {
         properties.headers.get_or_insert_default().set("x-original-user-id", Value::Text(id));

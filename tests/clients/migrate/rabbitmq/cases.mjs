@@ -9,6 +9,7 @@ import { connectKafka } from '../../../../dist/sdk/node.js'
 import { publishAll } from '../../../../www/sdk/node/migrate/rabbitmq/publisher.js'
 import { defer, tabmq, until } from '../../../support/node.mjs'
 import { seeded } from '../../../support/seeded.mjs'
+import { Peer } from '../../amqp1/peer.mjs'
 import { asRabbitMq43 } from './refusals.mjs'
 import { assertListed, bodies, clientOf, named, numbers, openSource, setUp, urlOf } from './support.mjs'
 
@@ -90,6 +91,34 @@ export const MAIN = {
 
 /** @type {Record<string, Case>} */
 export const MORE = {
+  async 'messages of AMQP 1.0 count as a loss, and move without their reserved header'(t, target) {
+    const { source, move, connect } = await setUp(t, target, 'sections')
+    await source.client.assertQueue('work')
+    await source.client.assertQueue('log', STREAM)
+    const peer = new Peer(source.amqpUrl)
+    defer(t, () => peer.socket.destroy())
+    await peer.logIn()
+    await peer.open({ container: 'app' })
+    const sender = await peer.sender(null)
+    const send = (/** @type {string} */ to, /** @type {boolean} */ durable) =>
+      sender.send({ header: { durable }, properties: { to }, application: { region: 'emea' }, data: 'order' })
+    await send('/queues/work', true)
+    await send('/queues/work', false)
+    await send('/queues/log', true)
+
+    const plan = await move({ dryRun: true })
+    assert.equal(plan.canRun, false)
+    assertListed(plan.leftOut, 'work', /2 messages of AMQP 1\.0/)
+    assertListed(plan.leftOut, 'log', /1 message of AMQP 1\.0/)
+    await move({ allowLoss: true })
+    const moved = await connect()
+    const messages = [...(await moved.take('work')), ...(await moved.take('log', 1, FROM_START))]
+    assert.deepEqual(
+      messages.map(({ properties }) => properties.headers),
+      [{ region: 'emea' }, { region: 'emea' }, { region: 'emea', 'x-stream-offset': 0 }],
+    )
+  },
+
   async 'messages keep their properties byte for byte, their priority and their remaining time'(t, target) {
     const { source, api, move, connect } = await setUp(t, target, 'exact')
     const { client } = source

@@ -14,7 +14,9 @@ const PASSES_MAX = 5
 /** The journal's `delete.retention.ms`: after so long, the record of an ack may be gone. */
 const TOMBSTONES_KEPT_MS = 120_000
 /** The flags of src/queue-server/export.rs. */
-const [IS_PERSISTENT, HAS_MORE_KEYS, HAS_OTHER_USER, HAS_OPENWIRE_BODY, LACKS_JOB_FILES] = [1, 2, 4, 8, 16]
+const [IS_PERSISTENT, HAS_MORE_KEYS, HAS_OTHER_USER, HAS_OPENWIRE_BODY, LACKS_JOB_FILES, LOSES_SECTIONS] = [
+  1, 2, 4, 8, 16, 32,
+]
 
 /**
  * Positions rise within a lane, which is `persistent`, `transient`, or the number of a partition. Transient messages have
@@ -31,6 +33,7 @@ const [IS_PERSISTENT, HAS_MORE_KEYS, HAS_OTHER_USER, HAS_OPENWIRE_BODY, LACKS_JO
  * @property {boolean} hasOtherUser its `user_id` has become a header
  * @property {boolean} hasOpenWireBody
  * @property {boolean} lacksJobFiles a browser keeps them outside the journal
+ * @property {boolean} losesSections it came over AMQP 1.0, and moves in its form for 0-9-1
  *
  * @typedef {{ partition: number, start: number, end: number }} Span the committed offsets of a partition
  */
@@ -291,6 +294,7 @@ function unpack(packed, lane) {
       hasOtherUser: Boolean(flags & HAS_OTHER_USER),
       hasOpenWireBody: Boolean(flags & HAS_OPENWIRE_BODY),
       lacksJobFiles: Boolean(flags & LACKS_JOB_FILES),
+      losesSections: Boolean(flags & LOSES_SECTIONS),
     })
   }
   return messages

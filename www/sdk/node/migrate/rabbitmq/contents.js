@@ -56,6 +56,7 @@ export async function survey(selection, ends, routers) {
     otherUsers: 0,
     openWireBodies: 0,
     jobFiles: 0,
+    converted: 0,
     tooLarge: 0,
     tooMany: 0,
   }
@@ -68,6 +69,7 @@ export async function survey(selection, ends, routers) {
       found.otherUsers += Number(message.hasOtherUser)
       found.openWireBodies += Number(message.hasOpenWireBody)
       found.jobFiles += Number(message.lacksJobFiles)
+      found.converted += Number(message.losesSections)
       routers.forEach((route, at) => {
         const exchange = route(message)
         routes[at].exchanges.add(exchange)

@@ -346,12 +346,13 @@ export async function unbind(connection, bound = []) {
  * @param {Awaited<ReturnType<typeof survey>>} found @param {import('./target.js').Target} target
  * @param {string} kind @param {string} name
  */
-function reportSurvey({ tooLarge, tooMany, otherUsers, openWireBodies, jobFiles }, target, kind, name) {
+function reportSurvey({ tooLarge, tooMany, otherUsers, openWireBodies, jobFiles, converted }, target, kind, name) {
   /** @type {[number, boolean, string][]} */
   const omissions = [
     [tooLarge, true, `beyond the target's limit of ${target.sizeLimits}`],
     [tooMany, true, 'beyond its length limit on the target. Run this again when consumers have made room'],
     [jobFiles, true, 'of jobs whose files would stay in the browser. Migrate a snapshot, which has them'],
+    [converted, true, 'of AMQP 1.0, which would move over 0-9-1 and lose what that lacks, such as subject and to'],
     [
       otherUsers,
       false,
