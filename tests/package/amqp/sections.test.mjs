@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
-import { shownBody } from '../../../www/js/views/messages/queues/exact.js'
+import { shownBody, stringValue } from '../../../www/js/views/messages/queues/exact.js'
 import { Peer } from '../../clients/amqp1/peer.mjs'
 import { described, encode, encodeMessage, showMessage, symbol, types, ulong } from '../../clients/amqp1/values.mjs'
 import { defer, open, until } from '../../support/node.mjs'
@@ -109,7 +109,13 @@ test('a bare message arrives byte for byte, and no other protocol sees or forges
   const forged = Buffer.concat([Buffer.from([1, 0, 0, 0, 0]), BARE])
   channel.sendToQueue('forged', Buffer.from('real'), { headers: { [RESERVED]: forged } })
   const headers = [[RESERVED, 'binary', forged.toString('base64')]]
-  await api('POST', 'tabmq/publish/%2F', { queue: 'forged', headers, payload: btoa('real') })
-  for (const { bytes } of await (await peer.receiver('/queues/forged')).take(2))
-    assert.equal(showMessage(bytes, ['properties', 'data']), 'data:b"real"')
+  await channel.waitForConfirms()
+  // As the page resends an edited text.
+  const payload = Buffer.from(stringValue(Buffer.from('edited'))).toString('base64')
+  await api('POST', 'tabmq/publish/%2F', { queue: 'forged', properties: { type: 'amqp-1.0' }, headers, payload })
+  const received = await (await peer.receiver('/queues/forged')).take(2)
+  assert.deepEqual(
+    received.map(({ bytes }) => showMessage(bytes, ['properties', 'data', 'value'])),
+    ['data:b"real"', 'value:"edited"'],
+  )
 })
