@@ -6,6 +6,7 @@ export default {
   'runs.uses': 'The new services will write to what you already have there, and consume its messages: {names}.',
   'runs.writes': 'The new services will send to and read from what you already have there: {names}.',
   'runs.empties': 'The preset starts with empty queues, so this deletes the messages in: {names}.',
+  'runs.skips': 'The preset joins these existing groups, and makes them skip their unread records: {names}.',
   'runs.go': 'Just go to {broker}',
   'runs.anyway': 'Run anyway',
   'runs.count.completed': 'Completed',

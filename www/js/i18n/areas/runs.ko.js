@@ -6,6 +6,7 @@ export default {
   'runs.uses': '새 서비스가 이미 있는 다음 항목에 메시지를 보내고, 그 안의 메시지도 소비합니다: {names}.',
   'runs.writes': '새 서비스가 이미 있는 다음 항목에 메시지를 보내고, 거기서 메시지를 받습니다: {names}.',
   'runs.empties': '프리셋은 빈 큐에서 시작하므로 다음 큐의 메시지를 삭제합니다: {names}.',
+  'runs.skips': '프리셋은 이미 있는 다음 그룹에 참여하고, 그 그룹이 아직 읽지 않은 레코드를 건너뜁니다: {names}.',
   'runs.go': '{broker} 화면으로 이동만 하기',
   'runs.anyway': '그래도 실행',
   'runs.count.completed': '완료',

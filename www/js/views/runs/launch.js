@@ -16,7 +16,7 @@ import { translate } from '../../setups/translate.js'
 import { BROKER_NAMES } from '../../shell/broker.js'
 import { read } from '../../setups/scenario.js'
 import { present, putOn } from '../share/stage.js'
-import { dropBacklog, queuesOf } from './backlog.js'
+import { dropBacklog, groupsOf, queuesOf } from './backlog.js'
 import { runs } from './latest.js'
 
 await addTexts('runs')
@@ -81,8 +81,11 @@ async function moveOf(here, to, signal) {
 /** False if the user declines. @param {Scenario} scenario @param {() => string} hint @param {AbortSignal} signal */
 export async function runPreset(scenario, hint, signal) {
   const warnings = await warningsOf(scenario, true)
-  const filled = (await queuesOf(await servicesAt(scenario), systemOf(scenario))).filter(({ messages }) => messages)
+  const [system, wanted] = [await servicesAt(scenario), systemOf(scenario)]
+  const filled = (await queuesOf(system, wanted)).filter(({ messages }) => messages)
   if (filled.length) warnings.push(t('runs.empties', { names: namesOf(filled) }))
+  const groups = await groupsOf(system, wanted)
+  if (groups.length) warnings.push(t('runs.skips', { names: namesOf(groups) }))
   if (!(await ask(scenario.broker, warnings, ['anyway']))) return false
   const services = await replace(scenario, signal, { isClean: true })
   await stopAllBut(services)
@@ -138,11 +141,10 @@ async function replace(scenario, signal, { isClean = false } = {}) {
     all.map((one) => ({ ...one, services: [] })),
   )
   await putOn(read({ ...scenario, services: [], rabbitmq, activemq }).scenario, { signal })
-  const earlier = [...made[broker], ...services.list()]
   made[broker].push(...systemOf(scenario))
   signal.throwIfAborted()
   await Promise.all(services.list().map(({ name }) => services.remove(name)))
-  if (isClean) await dropBacklog(services, systemOf(scenario), earlier, signal)
+  if (isClean) await dropBacklog(services, systemOf(scenario), signal)
   if (scenario.shown) app.store.selectedTopic = scenario.shown
   return restart(scenario)
 }
