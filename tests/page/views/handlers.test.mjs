@@ -112,6 +112,21 @@ test('what a handler gets wrong fails its attempt', { timeout: 120_000 }, async 
   }
   assert.equal((await system.status('odd')).outputs[0].total, 0)
 
+  await t.test('so does a result that Kafka refuses from a service without one, and its batch goes on', async () => {
+    const [mixed, text] = [[{ name: 'mixed' }], `{tea|${'x'.repeat(2000)}|cake}`]
+    await system.put({ name: 'mixer', outputs: mixed, text, count: 6, rate: 500, options: { partitions: 1 } })
+    await becomes(async () => (await system.status('mixer')).isFinished, true)
+    await system.put({ name: 'plain', inputs: mixed, outputs, retry: { retries: 1, delayMs: 10 } })
+    await becomes(async () => (await system.status('plain')).counts.dropped, 2)
+    await becomes(async () => (await system.status('plain')).counts.completed, 4)
+    const status = await system.status('plain')
+    assert.deepEqual([status.counts.failed, status.outputs[1].total], [4, 4])
+    await system.put({ name: 'mixer', outputs: mixed, text: 'x'.repeat(2000), count: 1 })
+    await becomes(async () => (await system.status('plain')).counts.dropped, 3)
+    assert.match((await system.status('plain')).failure, /^Kafka refused its result: .*max.message.bytes is 1000/)
+    await system.remove('plain')
+  })
+
   await t.test('the form finds an exchange by its name, and a retry keeps the routing key', async () => {
     const rabbit = services(page, 'rabbitmq')
     const logs = { kind: 'exchange', name: 'logs', routingKey: 'kern.info' }

@@ -27,12 +27,12 @@ export class Handler {
   /** @type {import('./sandbox.js').Sandbox | null} */ #sandbox = null
   /** All instances share the state, so they take turns. @type {Promise<unknown>} */ #turn = Promise.resolve()
   /** @type {{ error: HandlerError, until: number } | null} */ #failed = null
-  #hasSucceeded = false
   #chars = 0
   /** The keys that the worker still has to forget. @type {string[]} */ #forgotten = []
   /** The JSON of each key's value. The key that was changed longest ago is the first. @type {Map<string, string>} */
   state = new Map()
   forgottenKeys = 0
+  /** Since the last error. */ hasSucceeded = false
 
   /** @param {() => void} changed is called when the state has changed */
   constructor(changed) {
@@ -45,7 +45,7 @@ export class Handler {
 
   get error() {
     const failed = this.#failed
-    return failed && (!this.#hasSucceeded || Date.now() < failed.until) ? failed.error : null
+    return failed && (!this.hasSucceeded || Date.now() < failed.until) ? failed.error : null
   }
 
   /** What is wrong, as a sentence; otherwise ''. */
@@ -53,6 +53,7 @@ export class Handler {
     const { error } = this
     if (this.needsConsent) return t('handler.waits')
     if (!error) return ''
+    if (!this.#text) return t('service.refused', { reason: error.message })
     return t(error.line ? 'handler.failsAt' : 'handler.fails', { line: String(error.line), reason: error.message })
   }
 
@@ -67,7 +68,7 @@ export class Handler {
   /** Shows an error. @param {HandlerError} error */
   fail(error) {
     this.#failed = { error, until: Date.now() + SHOWN_MS }
-    this.#hasSucceeded = false
+    this.hasSucceeded = false
   }
 
   /** @param {[string, string][]} [entries] */
@@ -96,7 +97,7 @@ export class Handler {
     const { sends, changes, error } = answer
     for (const [key, json] of changes) this.#put(key, json)
     if (changes.length) this.#changed()
-    this.#hasSucceeded = true
+    this.hasSucceeded = true
     if (!error) return sends
     this.fail(error)
     if (sandbox.isEnded) this.#restart()

@@ -86,8 +86,11 @@ export class Runner {
     return this.#track(this.#handle(messages, isRevoked).then(() => this.report('interrupted', [...this.#begun])))
   }
 
-  /** Sends the outputs of messages whose work is done, and then acknowledges them. @param {Incoming[]} messages @returns {Promise<void>} */
-  async complete(messages) {
+  /**
+   * Sends the outputs of messages whose work is done, and then settles them in their order.
+   * @param {Incoming[]} messages @param {number} [attempt] of a retry @returns {Promise<void>}
+   */
+  async complete(messages, attempt) {
     if (!messages.length || this.isEnded) return
     const { service } = this
     if (service.handler) return this.handle(messages)
@@ -97,12 +100,28 @@ export class Runner {
       .filter((cause) => !runaways.has(cause))
       .map((cause) => ({ cause, n: ++this.#results }))
       .map(({ cause, n }) => ({ cause, n, message: resultOf(service, cause, n) }))
-    if (!(await this.#forward(service.outputs.map((_, at) => this.#addressed(at, results))))) return
-    this.report('runaway', [...runaways])
-    this.report(
-      'completed',
-      messages.filter((message) => !runaways.has(message)),
-    )
+    const refused = await this.#forward(service.outputs.map((_, at) => this.#addressed(at, results)))
+    if (!refused) return
+    /** @type {Incoming[]} */ const stored = []
+    for (const message of messages) {
+      if (!refused.has(message)) {
+        stored.push(message)
+        continue
+      }
+      this.#acknowledge(stored.splice(0), runaways)
+      await this.#recover(message, attempt)
+      if (this.isEnded) return
+    }
+    this.#acknowledge(stored, runaways)
+  }
+
+  /** @param {Incoming[]} messages @param {Set<Incoming>} runaways */
+  #acknowledge(messages, runaways) {
+    for (const type of /** @type {const} */ (['runaway', 'completed']))
+      this.report(
+        type,
+        messages.filter((message) => runaways.has(message) === (type === 'runaway')),
+      )
     for (const message of messages) message.ack()
   }
 
@@ -199,11 +218,10 @@ export class Runner {
     if (sends === 'held') return this.complete([message]).then(() => true)
     this.#begun.add(message)
     const isRunaway = sends !== 'failed' && sends.length > 0 && this.#isRunaway(message, sends.length)
-    /** @type {string[]} */ const refusals = []
-    if (sends !== 'failed' && !isRunaway && !(await this.#forward(this.#chosen(message, sends), refusals))) return true
-    if (refusals.length) this.#adapter.report({ type: 'refused', reason: refusals[0] })
+    const refused = await this.#forward(sends === 'failed' || isRunaway ? [] : this.#chosen(message, sends))
+    if (!refused) return true
     await this.#wait(() => this.service.workMs)
-    if (sends === 'failed' || refusals.length) return false
+    if (sends === 'failed' || refused.size) return false
     if (this.isEnded) return true
     this.report(isRunaway ? 'runaway' : 'completed', [message])
     message.ack()
@@ -267,9 +285,9 @@ export class Runner {
   }
 
   /** Follows the retry rule after a failed attempt. @param {Incoming} message */
-  async #recover(message) {
+  async #recover(message, failed = attemptOf(message)) {
     const { retryLater } = message
-    for (let attempt = attemptOf(message); !this.isEnded; attempt++) {
+    for (let attempt = failed; !this.isEnded; attempt++) {
       this.#adapter.report({ type: 'failed', count: 1 })
       if (attempt > this.service.retry.retries)
         return this.#persist(async () =>
@@ -279,21 +297,35 @@ export class Runner {
       await this.#wait(() => this.service.retry.delayMs + (this.service.handler ? 0 : this.service.workMs))
       if (this.service.handler) {
         if (await this.#decide(message, attempt + 1)) return
-      } else if (!this.#fails(message, attempt + 1)) return this.complete([message])
+      } else if (!this.#fails(message, attempt + 1)) return this.complete([message], attempt + 1)
     }
   }
 
   /**
-   * False if the instance ends before all are stored.
-   * @param {Result[][]} results of each output @param {string[]} [refusals] gets the errors that no resend can mend
+   * Resolves with the messages that have a result which the broker will never take, or with null if the instance ends first.
+   * @param {Result[][]} results of each output
    */
-  async #forward(results, refusals) {
-    const refuse = (/** @type {Error & { type?: string }} */ error) => {
-      if (!refusals || !REFUSALS.includes(error.type ?? '')) throw error
-      refusals.push(error.message)
+  async #forward(results) {
+    /** @type {Set<Incoming | undefined>} */ const refused = new Set()
+    /** @param {Result[]} own @param {number} output @returns {Promise<boolean>} */
+    const store = async (own, output) => {
+      let reason = /** @type {string | null} */ (null)
+      const refuse = (/** @type {Error & { type?: string }} */ error) => {
+        if (!REFUSALS.includes(error.type ?? '')) throw error
+        reason = error.message
+      }
+      if (!(await this.#persist(() => this.#send(output, own).catch(refuse)))) return false
+      if (reason === null) return true
+      if (own.every(({ cause }) => cause === own[0].cause)) {
+        refused.add(own[0].cause)
+        this.#adapter.report({ type: 'refused', reason })
+        return true
+      }
+      // Kafka refuses a whole batch, and doesn't say for which message.
+      for (const one of own) if (!(await store([one], output))) return false
+      return true
     }
-    const sends = results.map((own, at) => this.#persist(() => this.#send(at, own).catch(refuse)))
-    return !(await Promise.all(sends)).includes(false)
+    return (await Promise.all(results.map(store))).includes(false) ? null : refused
   }
 
   /** @param {number} output @param {Result[]} results */

@@ -257,6 +257,7 @@ export class System {
         report: (report) => {
           const { tally, handler } = entry
           if (report.type === 'refused') return handler.fail({ kind: 'refused', message: report.reason, line: null })
+          handler.hasSucceeded ||= report.type === 'completed'
           tally.add(report)
           this.#accounts.add({ report, tally, service: instance.service, subscriptions: instance.reads })
         },

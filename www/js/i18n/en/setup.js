@@ -28,6 +28,7 @@ export default {
   'setup.hidden': 'It contains an invisible control character.',
   'handler.waits': 'Its handler runs only once you have read and allowed it in its settings.',
   'setup.wrapped': 'Nothing calls this function. Write only the lines inside it.',
+  'service.refused': 'Kafka refused its result: {reason}',
   'handler.fails': 'Its handler failed: {reason}',
   'handler.failsAt': 'Its handler failed in line {line}: {reason}',
   'service.rejectsAgain': '{name} was stopped, because it keeps rejecting dead letters. They may be in a cycle.',

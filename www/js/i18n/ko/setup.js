@@ -26,6 +26,7 @@ export default {
   'setup.hidden': '보이지 않는 제어 문자가 들어 있습니다.',
   'handler.waits': '설정에서 핸들러를 읽고 허용해야 실행됩니다.',
   'setup.wrapped': '이 함수를 호출하는 곳이 없습니다. 함수 안의 줄만 쓰세요.',
+  'service.refused': 'Kafka가 결과 메시지를 거부했습니다: {reason}',
   'handler.fails': '핸들러가 실패했습니다: {reason}',
   'handler.failsAt': '핸들러가 {line}번째 줄에서 실패했습니다: {reason}',
   'service.rejectsAgain': '데드 레터를 계속 거부해 {name} 서비스를 중지했습니다. 메시지가 순환하고 있을 수 있습니다.',
