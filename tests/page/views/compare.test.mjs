@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, temporaryProfile } from '../../support/browser.mjs'
-import { becomes, goTo, openPage, picture, says, switchTo, violations } from '../../support/page.mjs'
+import { becomes, goTo, openPage, picture, ready, says, switchTo, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
 import { services } from '../services.mjs'
 import { linkMadeIn } from './exported.mjs'
@@ -85,7 +85,7 @@ test('a router is built by clicking, compared, and opened from its link', { time
   const size = page.viewportSize()
   await page.setViewportSize({ width: 390, height: 800 })
   const heading = await page.$eval('[data-column=sent]', (one) => parseFloat(getComputedStyle(one).fontSize))
-  assert.ok(heading >= 11, `${heading} px`)
+  assert.ok(heading >= 13, `${heading} px`)
   if (size) await page.setViewportSize(size)
 
   const [kafka] = await compare(page, 'router')
@@ -148,6 +148,10 @@ test('a preset starts clean, and a system keeps its own notes and dead letters',
     await system.start('payment')
     await says(page, '.map-state tr', /^! order \d+ ?"charged 2 times"/)
     await picture(page, 'map-twice.png')
+    for (const name of ['shop', 'payment']) await system.remove(name)
+    await system.put({ name: 'next', inputs: topic })
+    await page.waitForSelector(card('service:next'))
+    assert.equal(await page.locator('[data-hint]').count(), 0)
     await page.click('[data-do=clear]')
     await page.click('dialog button.danger')
     await page.waitForSelector('.map-canvas .empty')
@@ -180,3 +184,59 @@ test('a preset starts clean, and a system keeps its own notes and dead letters',
   await says(page, '[data-note=run]', /Correct broken first. Its handler failed/)
   assert.equal(await page.locator('[data-notes]').count(), 0)
 })
+
+test("a preset asks before it moves a group's offsets, also after a reload", { timeout: 140_000 }, async (t) => {
+  const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'map' })
+  const [system, orders] = [services(page), [{ name: 'orders' }]]
+  const committed = () =>
+    page.evaluate(async () => {
+      const [{ partitions }] = await globalThis.tabmq.admin.fetchOffsets({ groupId: 'payment', topics: ['orders'] })
+      return partitions[0].offset
+    })
+  /** @param {string} answer */
+  async function choose(answer) {
+    await page.click('[data-preset=twice]')
+    await says(page, 'dialog:last-of-type', /skip their unread records: payment\./)
+    await page.click(`[data-answer=${answer}]`)
+  }
+  await system.put({ name: 'old', outputs: orders, text: 'stale', rate: 100, count: 20, options: { partitions: 1 } })
+  await says(page, card('service:old'), /all sent/)
+  await page.evaluate(() =>
+    globalThis.tabmq.admin.setOffsets({
+      groupId: 'payment',
+      topic: 'orders',
+      partitions: [{ partition: 0, offset: '5' }],
+    }),
+  )
+  await system.put({ name: 'mine', inputs: orders, running: false, options: { group: 'payment' } })
+  await page.reload()
+  await ready(page)
+  await page.click('tabmq-map [data-do=presets]')
+  await choose('cancel')
+  assert.equal(await committed(), '5')
+  await choose('anyway')
+  await page.waitForSelector('[data-hint]')
+  await page.click(`${card('service:payment')} .map-face`)
+  await says(page, '.map-state', /order 1/)
+  assert.doesNotMatch(await page.innerText('.map-state'), /stale/)
+})
+
+test(
+  "ActiveMQ's dead letters from before a reload make a card's own a lower bound",
+  { timeout: 140_000 },
+  async (t) => {
+    const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'map' })
+    await switchTo(page, 'activemq')
+    const [system, orders] = [services(page, 'activemq'), [{ kind: 'queue', name: 'orders' }]]
+    const dead = `${card('service:fails')} [data-side=dead]`
+    await system.put({ name: 'fails', inputs: orders, failureRate: 1, retry: { retries: 0 } })
+    await system.put({ name: 'early', outputs: orders, rate: 100, count: 3 })
+    await says(page, dead, /dead letters ?3$/)
+    await says(page, card('service:early'), /all sent/)
+    await page.reload()
+    await ready(page)
+    await says(page, dead, /dead letters ?\?$/)
+    await system.put({ name: 'late', outputs: orders, rate: 100, count: 2 })
+    await says(page, dead, /dead letters ?≥2$/)
+  },
+)

@@ -161,8 +161,11 @@ class SystemMap extends View {
     this.#endFollowing()
     // Many instances may change at once, and the store draws once in a frame.
     this.#endFollowing = services.onChange(() => {
-      // A translation's notes end with its last service.
-      if (!services.list().length && runs.get(this.broker)?.services === services) runs.delete(this.broker)
+      // A preset's hint and a translation's notes end with their last service.
+      if (!services.list().length) {
+        this.hint = null
+        if (runs.get(this.broker)?.services === services) runs.delete(this.broker)
+      }
       app.store.changed()
     })
     this.#services = services
@@ -316,7 +319,6 @@ class SystemMap extends View {
   /** @param {import('../../services/types.js').Services} services @param {string[]} vhosts */
   async #clear(services, vhosts) {
     if (!(await clear(services))) return
-    this.hint = null
     if (this.broker !== 'rabbitmq' || !app.isPlayground) return
     // The old exchanges and bindings would stay on the map.
     const vhost = numbered('system', vhosts)
