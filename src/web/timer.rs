@@ -1,6 +1,6 @@
 //! The timer that gives a broker or a client its next `Tick`.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
 
 use gloo_timers::callback::Timeout;
@@ -11,6 +11,16 @@ use super::clock;
 
 /// The longest timeout. Browsers fire one of more than 2^31 ms at once.
 const WAIT_MS_MAX: u128 = 60_000;
+
+/// Calls `action` after a delay. `Timeout::forget` would do so too, but never frees the closure.
+pub fn after(delay_ms: u32, action: impl FnOnce() + 'static) {
+    let slot = Rc::new(Cell::new(None));
+    let own = Rc::clone(&slot);
+    slot.set(Some(Timeout::new(delay_ms, move || {
+        own.take();
+        action();
+    })));
+}
 
 /// Calls `tick` at a deadline, or earlier. To drop it is to cancel it.
 pub struct Timer {

@@ -8,13 +8,14 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use gloo_timers::callback::Timeout;
 use js_sys::{Array, ArrayBuffer, Uint8Array};
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{MessageEvent, MessagePort};
 
 use tabmq_effects::Lane;
+
+use super::timer;
 
 /// A smaller buffer is copied, which takes less time than to transfer it.
 const TRANSFER_BYTES: u32 = 2048;
@@ -109,7 +110,7 @@ impl PeerLink {
         }
         self.delayed.borrow_mut().push_back(message);
         let link = Rc::clone(self);
-        Timeout::new(faults.delay_ms, move || link.flush_delayed()).forget();
+        timer::after(faults.delay_ms, move || link.flush_delayed());
     }
 
     /// Sends the oldest delayed frame. Each frame has its own timer, so sending one per call keeps the order.

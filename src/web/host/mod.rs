@@ -17,7 +17,6 @@ mod store;
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
 
-use gloo_timers::callback::Timeout;
 use js_sys::Function;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
@@ -34,7 +33,7 @@ use tabmq_effects::Lane;
 use super::args::FromJs;
 use super::clock;
 use super::indexed_db::Reserve;
-use super::timer::Timer;
+use super::timer::{self, Timer};
 use super::transport::{LinkFaults, PeerLink};
 use clients::Clients;
 use config_report::ConfigReport;
@@ -403,11 +402,10 @@ impl Inner {
     /// Runs `action` later, if the broker still exists then.
     fn after(&self, delay_ms: u32, action: fn(&Inner)) {
         let this = self.this.clone();
-        Timeout::new(delay_ms, move || {
+        timer::after(delay_ms, move || {
             if let Some(inner) = this.upgrade() {
                 action(&inner);
             }
-        })
-        .forget();
+        });
     }
 }
