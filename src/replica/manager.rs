@@ -343,7 +343,7 @@ impl ReplicaManager {
             Some(IoFor::Log { log, incarnation }) => {
                 let hosted = self.stored.log_io_ended(replicas, turn, (log, incarnation), &result);
                 if hosted {
-                    self.tails.written(replicas, log);
+                    self.tails.written(replicas, turn.now, log);
                     compaction::progressed(replicas, turn, log);
                     self.followers.look_again();
                 }

@@ -226,6 +226,21 @@ fn the_records_of_an_idle_log_leave_the_cache_before_the_newer_ones_of_a_busy_lo
 }
 
 #[test]
+fn a_trickle_of_records_leaves_the_cache_after_some_minutes() {
+    let mut cluster = Cluster::new(1);
+    let tp = cluster.create("t", &[1], 1);
+    let record = "x".repeat(100_000);
+    for _ in 0..10 {
+        cluster.produce_and_wait(1, &tp, 1, &[&record]);
+        cluster.run_for(30_000);
+    }
+    let fetches = [0, 6].map(|offset| cluster.consume(1, &tp, offset, 0));
+    assert_eq!(fetches.map(|fetch| cluster.fetched(fetch).is_some()), [false, true], "in memory");
+    cluster.run_for(100);
+    assert_eq!(values(&cluster.fetched(fetches[0]).unwrap().records.unwrap())[0], record);
+}
+
+#[test]
 fn a_sequential_reader_waits_for_storage_once_and_gets_every_record_once() {
     let mut cluster = Cluster::new(1);
     let tp = cluster.create("t", &[1], 1);
