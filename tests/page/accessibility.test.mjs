@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite } from '../support/browser.mjs'
-import { VIEWS, closeDialogs, goTo, openPage, picture, tagOf, violations } from '../support/page.mjs'
+import { VIEWS, closeDialogs, goTo, openPage, picture, says, tagOf, violations } from '../support/page.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -95,6 +95,24 @@ for (const [colorScheme, width, language] of /** @type {['light' | 'dark', numbe
           await closeDialogs(page)
         }
       }
+      await page.evaluate(() => void (location.hash = '#/map'))
+      await page.click('tabmq-map [data-do=presets]')
+      await page.click('[data-preset=saga]')
+      await page.waitForSelector('[data-hint]')
+      await says(page, '[data-count=completed]', /[1-9]/)
+      await check('map with the saga')
+      await page.click('[data-node="service:saga"] .map-face')
+      await page.waitForSelector('.map-state')
+      await check('map with the state of a handler')
+      await page.click('.map-dock [data-do=edit]')
+      await page.waitForSelector('dialog [name=handler]')
+      await check('the form of a handler')
+      await closeDialogs(page)
+      await page.click('[data-node="topic:orders"] .map-face')
+      await page.fill('.map-dock input', '{"order":0,"item":"piano"}')
+      await page.keyboard.press('Enter')
+      await page.waitForSelector('.map-card[data-route]')
+      await check('map with a route')
       for (const fault of faults) t.diagnostic(fault)
       assert.equal(faults.length, 0)
     },

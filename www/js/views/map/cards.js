@@ -4,7 +4,7 @@ import { repeat } from 'lit/directives/repeat.js'
 import { number, t } from '../../i18n/index.js'
 import { css } from '../../kit/css.js'
 import { isDown, isUnread } from './graph.js'
-import { rowsOf } from './layout.js'
+import { nameSizeMax, rowsOf } from './layout.js'
 import { countOf, linesOf, nameOf, perSecond } from './words.js'
 
 /**
@@ -91,7 +91,7 @@ function card(node, context, box) {
     data-node=${id}
     data-route=${endsRoute ? 'lost' : isOnRoute(node) ? '' : nothing}
     data-state=${stateOf(node) || nothing}
-    ${css(box ? { left: em(box.x - box.width / 2), top: em(box.y - box.height / 2), width: em(box.width), height: em(box.height) } : {})}
+    ${css(box ? { left: em(box.x - box.width / 2), top: em(box.y - box.height / 2), width: em(box.width), height: em(box.height), '--name-max': em(nameSizeMax(nameOf(node), box.width)) } : {})}
   >
     ${kind === 'service' ? service(node, context) : place(node, context)} ${folded.map((edge) => side(edge, context))}
     ${linesOf(node).map(furtherLine)}

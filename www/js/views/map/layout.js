@@ -40,6 +40,9 @@ export function rowsOf(name) {
   return rows
 }
 
+/** The largest type, in em, in which a name fits into a card of this width. @param {string} name @param {number} width */
+export const nameSizeMax = (name, width) => (rowsOf(name).length > 1 ? 1 : (width - 2.1) / widthOf(name))
+
 /** @param {Node} node @param {number} lines below its face */
 function sizeOf({ kind, name }, lines) {
   const [width, height] = kind === 'service' ? [9.6, 4.4] : kind === 'exchange' ? [8.8, 5] : [9.6, 5.8]
