@@ -44,7 +44,7 @@ pub fn begin(
 
 /// A link's name, as long as a consumer's tag may be.
 pub fn name(attach: &Attach) -> Bytes {
-    Bytes::copy_from_slice(attach.name[..attach.name.floor_char_boundary(255)].as_bytes())
+    Bytes::copy_from_slice(&attach.name.as_bytes()[..attach.name.floor_char_boundary(255)])
 }
 
 /// The default outcome is `released`.

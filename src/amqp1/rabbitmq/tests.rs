@@ -345,3 +345,15 @@ fn the_old_format_warns_once_and_an_eviction_gives_its_cause() {
     rig.queues.evict(ID, "enough");
     assert_eq!(rig.commit(), ["close amqp:connection:forced"]);
 }
+
+#[test]
+fn the_pages_traffic_counts_the_client() {
+    let mut rig = Rig::new();
+    rig.queues.set_recording(true);
+    rig.publish(1);
+    rig.consume(1);
+    rig.accept(0);
+    let client = rig.queues.recording().and_then(|it| it.clients().get(ID)).expect("it is recorded");
+    assert_eq!((client.party.protocol, client.party.is_jms), (Some("AMQP 1-0"), false));
+    assert_eq!([client.counts.published, client.counts.delivered, client.counts.acked], [1; 3]);
+}

@@ -112,7 +112,13 @@ test('all ports of the queue server have TLS with the certificate', async (t) =>
   const [response] = await once(get(`${urls.managementUrl}/api/queues`, { ca, auth: 'app:app-secret' }), 'response')
   assert.equal(Object(await json(response))[0].name, 'orders')
 
-  const secure = { host: '127.0.0.1', port: Number(new URL(urls.amqpUrl).port), ca, reconnect: false }
+  const secure = {
+    host: '127.0.0.1',
+    servername: 'localhost',
+    port: Number(new URL(urls.amqpUrl).port),
+    ca,
+    reconnect: false,
+  }
   /** Over AMQP 1.0. Without a password, rhea logs in as ANONYMOUS, which is guest. */
   const logIn = (/** @type {string} */ username, /** @type {string} */ password = undefined) =>
     rhea
