@@ -9,7 +9,6 @@
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
-#![allow(dead_code, reason = "the dialects follow")]
 
 mod activemq;
 mod endpoint;
