@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::error::{Condition, Error};
-use crate::limits::FRAME_BYTES_MAX;
+use crate::limits::{FRAME_BYTES_MAX, FRAME_VALUES_MAX};
 use crate::types::{Fields, Reader, Value, code};
 
 /// Begins the login.
@@ -46,7 +46,7 @@ pub fn read(frame: &Bytes) -> Result<Option<Frame>, Error> {
     if body.is_empty() {
         return Ok(None);
     }
-    let mut reader = Reader::new(&body);
+    let mut reader = Reader::with_limit(&body, FRAME_VALUES_MAX.min(2 * body.len() + 256));
     let performative = Fields::of(reader.value()?)?
         .ok_or_else(|| Condition::DECODE_ERROR.because("a frame has no performative"))?;
     Ok(Some(Frame { channel, performative, payload: body.slice(reader.position()..) }))

@@ -1,8 +1,11 @@
 //! What the dialects read from a client's frames, and what they answer.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 
 use crate::error::{Condition, Error};
+use crate::limits::DESCRIPTION_BYTES_MAX;
 use crate::types::{Fields, Value, code};
 
 /// Who a client is.
@@ -98,7 +101,7 @@ impl Terminus {
     }
 }
 
-/// How a client ends a delivery.
+/// How a client ends a delivery. A range of deliveries can need a clone for each.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Outcome {
     Accepted,
@@ -109,7 +112,7 @@ pub enum Outcome {
     Modified {
         has_failed: bool,
         is_undeliverable: bool,
-        annotations: Value,
+        annotations: Arc<Value>,
     },
 }
 
@@ -128,13 +131,16 @@ impl State {
             code::ACCEPTED => Some(Outcome::Accepted),
             code::REJECTED => {
                 let error = Fields::of(fields.take(0))?;
-                Some(Outcome::Rejected(error.and_then(|error| error.get(1).as_str().map(str::to_owned))))
+                let text = error.as_ref().and_then(|error| error.get(1).as_str());
+                Some(Outcome::Rejected(
+                    text.map(|it| it[..it.floor_char_boundary(DESCRIPTION_BYTES_MAX)].into()),
+                ))
             }
             code::RELEASED => Some(Outcome::Released),
             code::MODIFIED => Some(Outcome::Modified {
                 has_failed: fields.flag(0)?,
                 is_undeliverable: fields.flag(1)?,
-                annotations: fields.take(2),
+                annotations: fields.take(2).into(),
             }),
             code::TRANSACTIONAL_STATE => {
                 let transaction = Some(fields.binary(0)?.clone());

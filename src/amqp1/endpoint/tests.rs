@@ -182,6 +182,21 @@ fn accepted_messages_share_a_disposition_until_it_is_sent() {
 }
 
 #[test]
+fn what_is_kept_of_a_frame_is_limited() {
+    let mut rig = Rig::new(true, 100, 0);
+    rig.flow(0, 100, 1, false);
+    assert!(rig.send(0, b"message"));
+    let error = Value::composite(code::ERROR, vec![Value::symbol("own"), Value::string("한".repeat(9000))]);
+    let rejection =
+        vec![Bool(true), Uint(0), Null, Bool(true), Value::composite(code::REJECTED, vec![error])];
+    let [Request::Settled(.., state)] = &rig.frame(code::DISPOSITION, rejection, &[])[..] else { panic!() };
+    assert_eq!(state.outcome, Some(Outcome::Rejected(Some("한".repeat(4096 / 3)))));
+
+    rig.frame(code::ATTACH, vec![Value::List(vec![Null; 5000])], &[]);
+    assert_eq!(rig.cause(), "there are more than 4096 values");
+}
+
+#[test]
 fn a_frame_that_is_too_large_or_too_deep_closes_the_connection_with_the_cause() {
     let mut rig = Rig::new(false, 100, 0);
     rig.receive(&u32::MAX.to_be_bytes());

@@ -14,14 +14,18 @@ pub struct Reader<'a> {
     /// The end of the innermost list, map or array.
     end: usize,
     /// An array's elements may have no bytes, so values are counted.
-    values_left: usize,
+    values: usize,
+    values_max: usize,
 }
 
 impl<'a> Reader<'a> {
     /// A reader at the first byte.
     pub fn new(bytes: &'a Bytes) -> Self {
-        let values_left = (bytes.len().saturating_mul(2)).saturating_add(256).min(VALUES_MAX);
-        Self { bytes, position: 0, end: bytes.len(), values_left }
+        Self::with_limit(bytes, bytes.len().saturating_mul(2).saturating_add(256).min(VALUES_MAX))
+    }
+
+    pub(crate) fn with_limit(bytes: &'a Bytes, values_max: usize) -> Self {
+        Self { bytes, position: 0, end: bytes.len(), values: 0, values_max }
     }
 
     /// The number of bytes that were read.
@@ -114,12 +118,10 @@ impl<'a> Reader<'a> {
     }
 
     fn element(&mut self, descriptors: &[Value], format: u8, depth: usize) -> Result<Value, Error> {
-        let Some(left) = self.values_left.checked_sub(1 + descriptors.len()) else {
-            return Err(broken(&format!(
-                "there are more than {VALUES_MAX} values, or more than the bytes allow"
-            )));
-        };
-        self.values_left = left;
+        self.values += 1 + descriptors.len();
+        if self.values > self.values_max {
+            return Err(broken(&format!("there are more than {} values", self.values_max)));
+        }
         let mut value = match format {
             0xc0.. => self.compound(format, depth + descriptors.len() + 1)?,
             _ => self.scalar(format)?,
