@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use tabmq_queues::amqp1::{ENCODED, SECTIONS};
-use tabmq_queues::{Delivery, FAILURES, Message, Properties, Table, Value as Field};
+use tabmq_queues::{Delivery, FAILURES, Message, Properties, Value as Field};
 
 use super::text::{percent_encoded, uuid};
 use super::values::{string_or_binary, timestamp, utf8, value};
@@ -13,6 +13,8 @@ use crate::types::{Fields, Value, code};
 
 /// RabbitMQ does not test whether a longer header is UTF-8, and sends it as a binary.
 const STRING_BYTES_MAX: usize = 4096;
+/// Other protocols allow so many headers that a search for each one's name would stop the server.
+const SEARCHED_HEADERS_MAX: usize = 2 * incoming::ENTRIES_MAX;
 
 /// The payload of a transfer.
 pub fn from_queues(delivery: &Delivery) -> Bytes {
@@ -65,23 +67,18 @@ fn header(delivery: &Delivery, has_died: bool) -> Value {
 fn annotations(delivery: &Delivery, sections: Option<&Sections>) -> Value {
     let message = &*delivery.message;
     let mut all = sections.map_or_else(Vec::new, |sections| sections.annotations.entries().to_vec());
-    let mut set = |name: Bytes, value: Value| {
-        let key = Value::Symbol(name);
-        // Without sections there can be too many headers to search, and only these few names can occur twice.
-        let may_exist = sections.is_some() || is_set_by_server(&key, &delivery.extra_headers);
-        match if may_exist { all.iter_mut().find(|(other, _)| *other == key) } else { None } {
-            Some((_, old)) => *old = value,
-            None => all.push((key, value)),
-        }
-    };
     let mut sent = None;
-    for (name, field) in headers(message) {
-        let mut is_own =
+    for (at, (name, field)) in headers(message).iter().enumerate() {
+        let Some((key, value)) = annotation(name, field) else { continue };
+        let is_own =
             |sections| sent.get_or_insert_with(|| incoming::headers(sections)).get(name) == Some(field);
-        if let Some((name, value)) = annotation(name, field).filter(|_| !sections.is_some_and(&mut is_own)) {
-            set(name, value);
+        if at >= SEARCHED_HEADERS_MAX {
+            all.push((Value::Symbol(key), value));
+        } else if !sections.is_some_and(is_own) {
+            replace(&mut all, key, value);
         }
     }
+    let mut set = |name, value| replace(&mut all, name, value);
     for (name, value) in delivery.extra_headers.0.iter().filter_map(|(name, field)| annotation(name, field)) {
         set(name, value);
     }
@@ -93,11 +90,10 @@ fn annotations(delivery: &Delivery, sections: Option<&Sections>) -> Value {
     Value::Map(all)
 }
 
-fn is_set_by_server(key: &Value, extra_headers: &Table) -> bool {
-    key.as_str().is_some_and(|name| {
-        [BASIC_TYPE, CC, EXCHANGE, ROUTING_KEY, deaths::ANNOTATION].contains(&name)
-            || extra_headers.get(name).is_some()
-    })
+/// A sender may have used the name twice, or as a string.
+fn replace(all: &mut Vec<(Value, Value)>, name: Bytes, value: Value) {
+    all.retain(|(other, _)| other.as_text() != Some(&name));
+    all.push((Value::Symbol(name), value));
 }
 
 fn annotation(name: &Bytes, field: &Field) -> Option<(Bytes, Value)> {

@@ -202,6 +202,18 @@ fn a_consumer_sees_no_user_id_that_was_not_checked() {
 }
 
 #[test]
+fn a_consumer_sees_only_the_servers_exchange_however_many_headers_there_are() {
+    let keys = [Value::symbol(EXCHANGE), Value::symbol(EXCHANGE), Value::string(EXCHANGE)];
+    let own = Value::Map(keys.map(|key| (key, Value::string("own"))).into());
+    let mut message = publish(&with(code::MESSAGE_ANNOTATIONS, own)).unwrap();
+    let more = (0..20_000).map(|at| (format!("x-{at}").into(), Field::Void));
+    let headers = message.properties.headers.as_mut().unwrap();
+    headers.0.extend(more.chain([(EXCHANGE.into(), Field::Void)]));
+    let annotations = Sections::read(deliver(&message, Table::default())).unwrap().annotations;
+    assert_eq!((annotations.entries().len(), annotations.get(EXCHANGE)), (20_002, Some(&Value::string(""))));
+}
+
+#[test]
 fn what_the_queues_cannot_hold_is_refused() {
     let annotated =
         |name: &str, value| with(code::MESSAGE_ANNOTATIONS, Value::Map(vec![(Value::symbol(name), value)]));
