@@ -16,13 +16,12 @@ const FIELDS_MAX: usize = 16;
 const STEP_BYTES: usize = 64;
 
 /// A message must pass all tests.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct ByProperties {
     properties: Vec<(usize, Test)>,
     application: Vec<(Bytes, Test)>,
 }
 
-#[derive(Debug)]
 enum Test {
     Prefix(Bytes),
     Suffix(Bytes),
@@ -50,6 +49,13 @@ impl ByProperties {
             _ => return None,
         }
         Some(())
+    }
+}
+
+/// A trait object would keep a derived one in the wasm, with those of all its fields.
+impl std::fmt::Debug for ByProperties {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("ByProperties")
     }
 }
 

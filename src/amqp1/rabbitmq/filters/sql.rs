@@ -11,13 +11,19 @@ use crate::types::Value;
 /// The priority of a message that has none.
 const PRIORITY: u8 = 4;
 
-#[derive(Debug)]
 pub(super) struct BySql(Sql);
 
 impl BySql {
     /// RabbitMQ looks for this filter under one key only.
     pub fn of(key: &Value, filter: &Value) -> Option<Self> {
         Sql::parse(filter.as_str().filter(|_| key.as_str() == Some("sql-filter"))?).ok().map(Self)
+    }
+}
+
+/// A trait object would keep a derived one in the wasm, with those of all its fields.
+impl std::fmt::Debug for BySql {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("BySql")
     }
 }
 
