@@ -127,6 +127,8 @@ export default {
     'This history is incomplete: newer messages have replaced this one in the recording, so its later steps are unknown.',
   'messages.resend': 'Edit and resend',
   'messages.asPublished': 'This dead letter is shown as it was first published, without its x-death headers.',
+  'messages.losesSections':
+    'This message came over AMQP 1.0. Its copy lacks the fields that are not shown here, such as subject and to.',
   'messages.send': 'Send',
   'messages.as.text': 'Text',
   'messages.as.hex': 'Hex',

@@ -114,6 +114,8 @@ export default {
   'messages.gap.end': '이 이력은 불완전합니다. 기록이 새 메시지로 바뀌어 이후의 단계는 알 수 없습니다.',
   'messages.resend': '수정해서 다시 보내기',
   'messages.asPublished': '이 데드 레터는 x-death 헤더 없이 처음 발행된 모습으로 표시됩니다.',
+  'messages.losesSections':
+    'AMQP 1.0으로 받은 메시지입니다. subject, to처럼 여기에 표시되지 않는 필드는 복사본에 포함되지 않습니다.',
   'messages.send': '보내기',
   'messages.as.text': '텍스트',
   'messages.as.hex': '16진수',

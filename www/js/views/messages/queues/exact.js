@@ -13,6 +13,7 @@ import { ENCODING_HEADER, compressionNamed } from '../compressed.js'
  * @property {Header[] | null} headers
  * @property {string} payload base64; only the beginning, if it has fewer than `payload_bytes`
  * @property {number} payload_bytes
+ * @property {boolean} [has_sections] it came over AMQP 1.0, and this is its form for 0-9-1
  * @property {[start: number, end: number]} [text] its place in a body that is a string value of AMQP 1.0
  * @typedef {Content & { id: number, state: 'ready' | 'pending' | 'unacked', delivered_before: boolean,
  *   expires_at: number | null }} Queued

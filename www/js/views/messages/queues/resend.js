@@ -152,6 +152,7 @@ export async function resendMessage(place, original) {
     },
     fields: (form, headers) =>
       html`${content === shown ? '' : html`<p class="note">${t('messages.asPublished')}</p>`}
+        ${content.has_sections ? html`<p class="note">${t('messages.losesSections')}</p>` : ''}
         <div class="row">${target(form)}</div>
         ${body.view(form, 'textarea')} ${headers}
         <details data-more="properties">
