@@ -34,7 +34,7 @@ const BENCHMARKS = {
     prepares: true,
   },
   registry: { what: 'the schema registry and `tabmq consume` (needs Java and Maven)', seconds: 45, prepares: true },
-  rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
+  rabbitmq: { what: 'amqplib and rhea with tabmq and RabbitMQ (needs micromamba)', seconds: 420, prepares: true },
   activemq: { what: 'STOMP and JMS with tabmq and with ActiveMQ (needs Java and Maven)', seconds: 150, prepares: true },
   jobs: { what: 'tabmq/jobs beside BullMQ (needs Redis or micromamba)', seconds: 35, prepares: true },
   photos: { what: 'jobs with photos and a video, beside a queue on plain IndexedDB', seconds: 90 },

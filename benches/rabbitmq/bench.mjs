@@ -1,4 +1,4 @@
-// The same amqplib with RabbitMQ's classic queue and with tabmq, in Node and in a tab.
+// The same amqplib with RabbitMQ's classic queue and with tabmq, in Node and in a tab. Then the same rhea, with a data folder.
 //
 // The publisher and the consumer have a connection each. The backlog's "memory" is the anonymous memory of the tab's
 // process after a garbage collection. It includes the client, the broker and the queue server.
@@ -7,9 +7,10 @@ import amqplib from 'amqplib'
 import { startRabbitMq } from '../../tests/support/rabbitmq.mjs'
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { median, ratio, spread, timed, whole } from '../harness/figures.js'
-import { Skip, progress, report, rounds, sized } from '../harness/job.mjs'
+import { Skip, progress, report, rounds, scratchFolder, sized } from '../harness/job.mjs'
 import { shell } from '../harness/tools.mjs'
 import { startTabmq, stopAll } from '../kafka/servers.mjs'
+import { consume, publish, rateOf } from './rhea.mjs'
 import { workload } from './workload.js'
 
 /** @typedef {import('./workload.js').Round} Round */
@@ -26,6 +27,7 @@ export function prepare() {
 }
 
 export async function measure() {
+  await compareAmqp1()
   await compare()
   await underLoad()
   await backlog()
@@ -34,9 +36,11 @@ export async function measure() {
 /** @param {string} url @returns {Setup} */
 const overTcp = (url) => workload(() => amqplib.connect(url, { noDelay: true }), Buffer)
 
+/** @param {string[]} flags @param {string} [dist] */
+const startQueues = (flags, dist) => startTabmq([...flags, '--amqp-port', '0'], /(amqp:\/\/\S+)\s/, dist)
+
 /** @param {number} brokers @param {string} [dist] */
-export const inNode = async (brokers, dist) =>
-  overTcp(await startTabmq(['--brokers', `${brokers}`, '--amqp-port', '0'], /(amqp:\/\/\S+)\s/, dist))
+export const inNode = async (brokers, dist) => overTcp(await startQueues(['--brokers', `${brokers}`], dist))
 
 /** @param {number} brokers */
 async function inTab(brokers) {
@@ -88,6 +92,25 @@ async function compare() {
     'rabbitmq',
     ['setup', 'messages/s', 'of RabbitMQ', 'one by one, messages/s', 'of RabbitMQ'],
     Object.keys(setups).map((name, at) => [name, ...many[at], ...single[at]]),
+  )
+}
+
+async function compareAmqp1() {
+  const rabbitmq = await startRabbitMq()
+  const urls = {
+    'RabbitMQ, classic queue': rabbitmq.amqpUrl,
+    'Node, 1 broker with a data folder': await startQueues(['--brokers', '1', '--data-dir', await scratchFolder()]),
+  }
+  // This declares the queue.
+  for (const url of Object.values(urls)) await overTcp(url).flow({ count: 1, name: 'rhea' })
+  /** @param {import('./rhea.mjs').Work} work */
+  const rates = (work) => inTurns(Object.values(urls).map((url) => () => rateOf(work, url, 'rhea-0', MANY.count)))
+  const [published, consumed] = [await rates(publish), await rates(consume)]
+  await Promise.all([rabbitmq.close(), stopAll()])
+  await report(
+    'rabbitmq-amqp1',
+    ['setup', 'published/s', 'of RabbitMQ', 'consumed/s', 'of RabbitMQ'],
+    Object.keys(urls).map((name, at) => [name, ...published[at], ...consumed[at]]),
   )
 }
 

@@ -10,9 +10,9 @@
  * @property {number} [bytes] of a body
  */
 
-const [PREFETCH, UNCONFIRMED, BODY_BYTES] = [100, 1000, 1024]
+export const [PREFETCH, UNCONFIRMED, BODY_BYTES] = [100, 1000, 1024]
 /** Random bytes, because the browser compresses others before it stores them. */
-const NOISE = crypto.getRandomValues(new Uint8Array(65536))
+export const NOISE = crypto.getRandomValues(new Uint8Array(65536))
 
 /** @param {Connection} connection @param {Round} round */
 async function declare(connection, { queues = 1, name = 'speed' }) {
