@@ -54,16 +54,12 @@ test("the first samples for Kafka's and RabbitMQ's clients send and receive", LI
   assert.deepEqual(await run(t, samplesOf(RABBITMQ)[0]), ['a lamp'])
 })
 
-test('the sample for AMQP 1.0 sends and receives, on a port and through the WebSocket class', LIMIT, async (t) => {
+test('the sample for AMQP 1.0 sends and receives', LIMIT, async (t) => {
   const cluster = await open(t, ONE_BROKER)
   const definitions = { queues: [{ name: 'orders', vhost: '/', durable: true }] }
   const { amqpUrl } = await cluster.listen({ amqpPort: 0, definitions })
-  const sample = sampleWith(RABBITMQ, 'rhea.connect')
-  const [details] = read(RABBITMQ).match(/connection_details: [^`]+/)
-  for (const code of [sample, sample.replace('host, port,', `${details},`)]) {
-    const printed = await run(t, code, { amqpUrl, queues: await openQueues(cluster) })
-    await until('the message is printed', () => printed.includes('a desk'))
-  }
+  const printed = await run(t, sampleWith(RABBITMQ, 'rhea.connect'), { amqpUrl })
+  await until('the message is printed', () => printed.includes('a desk'))
 })
 
 test('the Kafka samples process good records, and keep bad ones as dead letters', LIMIT, async (t) => {
@@ -128,9 +124,10 @@ test("the sample for ActiveMQ's ports opens all three", LIMIT, async (t) => {
   assert.equal(urls.match(/:\/\//g).length, 3)
 })
 
-test('both AMQP clients send and receive in a page', LIMIT, async (t) => {
+test('the AMQP clients send and receive in a page', LIMIT, async (t) => {
+  const samples = ['openQueues', 'useQueues', 'websocket_connect'].map((text) => sampleWith(RABBITMQ, text))
   const { outputFiles } = await build({
-    stdin: { contents: sampleWith(RABBITMQ, 'openQueues') + sampleWith(RABBITMQ, 'useQueues'), resolveDir: ROOT },
+    stdin: { contents: samples.join(''), resolveDir: ROOT },
     alias: { 'tabmq/amqp/shims': './dist/sdk/amqp-shims.js' },
     absWorkingDir: ROOT,
     external: ['tabmq'],
@@ -140,7 +137,8 @@ test('both AMQP clients send and receive in a page', LIMIT, async (t) => {
     write: false,
   })
   const { printed } = await runInPage(t, outputFiles[0].text)
-  await until('both messages are printed', () => printed.includes('two apples') && printed.includes('three pears'))
+  for (const body of ['two apples', 'three pears', 'a chair'])
+    await until(`${body} is printed`, () => printed.some((line) => line.endsWith(body)))
 })
 
 test('both STOMP dialects send and receive in a page', LIMIT, async (t) => {
