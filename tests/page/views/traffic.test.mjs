@@ -3,18 +3,20 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import amqplib from 'amqplib'
+import rhea from 'rhea'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { over, stompjs } from '../../package/stomp/tools.mjs'
 import { openChromium, until } from '../../support/browser.mjs'
 import { defer, kafkajs, open } from '../../support/node.mjs'
 import { becomes, goTo, picture, ready, says, violations } from '../../support/page.mjs'
+import { submit } from './queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
 /** @param {import('node:test').TestContext} t */
 async function start(t) {
   const cluster = await open(t, { brokers: 1, config: { 'group.initial.rebalance.delay.ms': 0 } })
-  const addresses = await cluster.listen({ port: 0, amqpPort: 0, stompWsPort: 0 })
+  const addresses = await cluster.listen({ port: 0, amqpPort: 0, stompWsPort: 0, activemqAmqpPort: 0 })
   const url = await cluster.ui()
   async function openPage() {
     const page = await (await openChromium(t)).open(`${url}&lang=en`)
@@ -276,4 +278,45 @@ test('the list has the newest messages after a flood, and a history says where t
   await messageOf(page, 'apples').getByText('acked').waitFor()
   await messageOf(page, 'apples').click()
   await says(page, '[data-history]', /shop published it.*The queue server stopped.*to cook/)
+})
+
+test('rhea apps of both dialects are in Traffic and on the map, and their texts can be resent', async (t) => {
+  const { cluster, addresses, openPage } = await start(t)
+  const queues = await openQueues(cluster)
+  await queues.api('PUT', '/api/queues/%2F/orders', { durable: true })
+  const { hostname: host, port } = new URL(addresses.activemqAmqpUrl)
+  const details = rhea.websocket_connect(queues.WebSocket)('ws://tabmq', ['amqp'], {})
+  const apps = {
+    rabbitmq: {
+      options: { connection_details: details, properties: { connection_name: 'shop' } },
+      address: '/queues/orders',
+      rows: ['shop publishes to the queue orders | 1 | –', 'shop consumes from the queue orders | 1 | 0'],
+      onMap: /(?=.*shop).*orders/,
+    },
+    activemq: {
+      options: { host, port: Number(port), container_id: 'till' },
+      address: 'bills',
+      rows: ['till sends to the queue bills | 1 | –', 'till consumes from the queue bills | 1 | 0'],
+      onMap: /(?=.*till).*bills/,
+    },
+  }
+  const page = await openPage()
+  for (const [broker, { options, address, rows, onMap }] of Object.entries(apps)) {
+    const connection = rhea.connect({ username: 'guest', password: 'guest', reconnect: false, ...Object(options) })
+    connection.on('disconnected', () => {})
+    defer(t, () => connection.close())
+    const received = []
+    connection.open_receiver(address).on('message', ({ message }) => received.push(message.body))
+    connection.open_sender(address).once('sendable', ({ sender }) => sender.send({ durable: true, body: broker }))
+
+    await goTo(page, `traffic/${broker}`)
+    await becomes(() => clientsOf(page), rows)
+    await messageOf(page, broker).click()
+    await says(page, '[data-part=value] pre', new RegExp(`^${broker}$`))
+    await page.click('[data-do=resend]')
+    await submit(page, { value: 'a lamp' })
+    await becomes(() => received, [broker, 'a lamp'])
+    await page.click('[data-clients] a[href^="#/map"]')
+    await says(page, 'tabmq-map', onMap)
+  }
 })
