@@ -2,6 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { amqplibForEsbuild } from '../www/sdk/amqp/shims/plugin.js'
+import { shimPlugins } from '../www/sdk/amqp/shims/shim-plugins.js'
 
 /** @param {string} path */
 const here = (path) => fileURLToPath(new URL(path, import.meta.url))
@@ -24,10 +25,18 @@ export async function bundleShims(outdir) {
   await build({ ...common, outdir, entryPoints: plugins, platform: 'node' })
 }
 
-/** How to build the page's amqp-clients.js: the shims with amqplib and @cloudamqp/amqp-client. */
+const forRhea = shimPlugins({
+  name: 'rhea',
+  files: /[\\/]node_modules[\\/]rhea[\\/]lib[\\/]\w+\.js$/,
+  shimsUrl: new URL('rhea-shims.mjs', import.meta.url),
+  modules: ['events', 'fs', 'net', 'os', 'path', 'tls', 'util'],
+  globals: ['Buffer', 'process'],
+})
+
+/** How to build the page's amqp-clients.js: the shims with the clients of the Code view. */
 export const CLIENTS = {
   ...common,
   entryPoints: { 'vendor/amqp-clients': here('amqp-clients.mjs') },
   keepNames: true,
-  plugins: [ownProcess, amqplibForEsbuild({ shims: shim('index.js') })],
+  plugins: [ownProcess, amqplibForEsbuild({ shims: shim('index.js') }), forRhea.forEsbuild()],
 }

@@ -228,6 +228,7 @@ test('each snippet for RabbitMQ and for ActiveMQ runs, and does what its name sa
     amqpRetry: /attempt 2 fails.*attempt 3 succeeds/,
     amqpRpc: /12 squared is 144/,
     amqpStream: /offset 0 one.*offset 2 three/,
+    amqpRhea: /accepted a chair.*received a lamp.*received a chair/,
   })
   const stomp = runAll(pages[1], {
     stompWork: /(?=.*fast finished)(?=.*slow finished).*job 8/,

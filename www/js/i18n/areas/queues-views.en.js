@@ -113,12 +113,13 @@ export default {
     other: '{count} dead letters are back in their queues. Left here: {left}.',
   },
   'queues.code.lead':
-    'Run your own code against the queue server, with amqplib or @cloudamqp/amqp-client as they are. Its queues appear in Play and Inspect.',
+    'Run your own code against the queue server, with amqplib, @cloudamqp/amqp-client or rhea as they are. Its queues appear in Play and Inspect.',
   'queues.code.hint':
-    "Import from 'amqplib' or '@cloudamqp/amqp-client'. Every address leads to the queue server of this cluster; log in as guest. Also available: Buffer, kafka, cluster, signal and sleep(ms).",
+    "Import from 'amqplib', '@cloudamqp/amqp-client' or 'rhea'. Every address leads to the queue server of this cluster; log in as guest. Also available: Buffer, kafka, cluster, signal and sleep(ms).",
   'code.snippet.amqpWork': 'amqplib: a work queue',
   'code.snippet.amqpTopics': 'amqplib: route by topic',
   'code.snippet.amqpRetry': 'amqplib: retry with dead letters',
   'code.snippet.amqpRpc': 'amqp-client: request and reply',
   'code.snippet.amqpStream': 'amqp-client: read a Kafka topic',
+  'code.snippet.amqpRhea': 'rhea: AMQP 1.0 with credit',
 }

@@ -99,12 +99,13 @@ export default {
     '아무것도 옮기지 않았습니다. 일부 메시지는 마지막으로 .retry 큐에서 만료되어, 되돌리면 그 큐에 계속 남게 됩니다. 그 메시지를 먼저 옮기거나 삭제하세요. 나머지를 하나씩 재시도해도 됩니다.',
   'queues.retried': '데드 레터 {count}개를 원래 큐로 되돌렸습니다. 여기에는 {left}개가 남았습니다.',
   'queues.code.lead':
-    'amqplib이나 @cloudamqp/amqp-client를 그대로 써서 큐 서버에 코드를 실행해 보세요. 코드가 만든 큐는 해 보기와 살펴보기에 나타납니다.',
+    'amqplib, @cloudamqp/amqp-client, rhea를 그대로 써서 큐 서버에 코드를 실행해 보세요. 코드가 만든 큐는 해 보기와 살펴보기에 나타납니다.',
   'queues.code.hint':
-    "'amqplib' 또는 '@cloudamqp/amqp-client'에서 import하세요. 어떤 주소를 쓰든 이 클러스터의 큐 서버에 연결되며, guest로 로그인합니다. Buffer, kafka, cluster, signal, sleep(ms)도 쓸 수 있습니다.",
+    "'amqplib', '@cloudamqp/amqp-client' 또는 'rhea'에서 import하세요. 어떤 주소를 쓰든 이 클러스터의 큐 서버에 연결되며, guest로 로그인합니다. Buffer, kafka, cluster, signal, sleep(ms)도 쓸 수 있습니다.",
   'code.snippet.amqpWork': 'amqplib: 작업 큐',
   'code.snippet.amqpTopics': 'amqplib: 토픽 익스체인지로 라우팅',
   'code.snippet.amqpRetry': 'amqplib: 데드 레터로 재시도',
   'code.snippet.amqpRpc': 'amqp-client: 요청과 응답',
   'code.snippet.amqpStream': 'amqp-client: Kafka 토픽 읽기',
+  'code.snippet.amqpRhea': 'rhea: AMQP 1.0과 크레딧',
 }

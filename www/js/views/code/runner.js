@@ -18,6 +18,8 @@ const CALLS = [...SOURCE_CHANGES, 'brokers']
 const IMPORT = /^import\s*(\{[^}]*\}|\w+)\s*from\s*['"]kafkajs['"]/m
 /** One module stands for all clients of the queue server. */
 const QUEUES_IMPORT = /(from\s*)['"](amqplib|@stomp\/stompjs|@cloudamqp\/amqp-client[\w/-]*)['"]/g
+/** That module's default export is amqplib's. */
+const RHEA_IMPORT = /^import\s+(\w+)\s+from\s*['"]rhea['"]/m
 /** Of a package, or of a module of Node. */
 const OTHER_IMPORT = /^import\b[^'"(]*['"]((?:node:)?[\w@][\w./-]*)['"]/gm
 
@@ -78,6 +80,7 @@ class Runner extends Notifier {
     this.open = []
     code = code.replace(IMPORT, (_, names) => `const ${names.replace(/\bas\b/g, ':')} = globalThis`)
     code = code.replace(QUEUES_IMPORT, `$1"${MODULES.clients}"`)
+    code = code.replace(RHEA_IMPORT, `import { rhea as $1 } from "${MODULES.clients}"`)
     this.#ended = new AbortController()
     // The user's code begins in the second line. `finished` gets its own line, because the code may end with a comment.
     const url = URL.createObjectURL(

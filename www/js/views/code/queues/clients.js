@@ -4,7 +4,7 @@ import { kept } from '../sandbox.js'
 // Bundled separately, with shims for the modules of Node (scripts/bundle-amqplib.mjs).
 const url = new URL('../../../../vendor/amqp-clients.js', import.meta.url)
 /** @type {typeof import('../../../../../scripts/amqp-clients.mjs')} */
-const { amqplib, cloudamqp, stompjs, Buffer, useQueues, webSocketClass } = await import(url.href)
+const { amqplib, cloudamqp, rhea, stompjs, Buffer, useQueues, webSocketClass } = await import(url.href)
 
 /** @param {'amqp' | 'stomp'} protocol */
 function openPort(protocol) {
@@ -41,8 +41,9 @@ const WebSocket = new Proxy(AmqpSocket, {
 useQueues({ connect: () => openPort('amqp') })
 Object.assign(globalThis, { Buffer, WebSocket })
 
-// What the three packages export, so that this module can stand for each.
+// What the packages export, so that this module can stand for each.
 export default amqplib
+export { rhea }
 export const { connect, credentials } = amqplib
 export const { AMQPWebSocketClient, AMQPSession, AMQPChannel, AMQPConsumer, AMQPError, AMQPMessage } = cloudamqp
 export const { Client, Stomp, ActivationState, ReconnectionTimeMode, StompSocketState, TickerStrategy, Versions } =

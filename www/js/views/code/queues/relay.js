@@ -7,6 +7,9 @@ export const CONNECTION = 'Code'
 const SNIPPETS_VHOST = 'code'
 /** The class and method of AMQP's connection.open, whose first argument is the virtual host. */
 const OPEN = [0, 10, 0, 40]
+/** The data offset, type, channel and descriptor of AMQP 1.0's open. Its hostname may be `vhost:NAME`. */
+const OPEN_1_0 = [2, 0, 0, 0, 0, 0x53, 0x10]
+const HOSTNAME = [...new TextEncoder().encode('vhost:')]
 
 /** A second connection must wait for the permissions, too. */
 let adding = Promise.resolve()
@@ -25,14 +28,18 @@ export async function relay({ port, protocol }, ended, opened) {
     const pass = (to, data) => to.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
     let isOpen = protocol !== 'amqp'
     other.onmessage = ({ data }) => pass(port, data)
-    port.onmessage = async ({ data }) => {
-      const vhost = isOpen || typeof data !== 'object' ? null : vhostIn(new Uint8Array(data))
+    /** @param {ArrayBuffer | number | null} data */
+    async function forward(data) {
+      const vhost = isOpen || !(data instanceof ArrayBuffer) ? null : vhostIn(new Uint8Array(data))
       isOpen ||= vhost !== null
-      // The client waits for the answer to this frame. If the virtual host is still missing, that answer says so.
+      // If the virtual host is still missing, the answer to this frame says so.
       if (vhost === SNIPPETS_VHOST) await (adding = adding.then(addSnippetsVhost).catch(() => {}))
       if (vhost !== null) opened(vhost)
       pass(other, data)
     }
+    // A client of AMQP 1.0 sends more without waiting for that answer.
+    let forwarding = Promise.resolve()
+    port.onmessage = ({ data }) => (forwarding = forwarding.then(() => forward(data)))
     ended.addEventListener('abort', () => {
       other.postMessage(null)
       other.close()
@@ -54,9 +61,17 @@ async function addSnippetsVhost() {
 /** The virtual host if one of these frames opens the connection; otherwise null. @param {Uint8Array} bytes */
 function vhostIn(bytes) {
   const view = new DataView(bytes.buffer)
+  const has = (/** @type {number[]} */ part, /** @type {number} */ at) =>
+    part.every((byte, index) => bytes[at + index] === byte)
+  /** The text that follows its length in a byte. @param {number} at */
+  const textAt = (at) => new TextDecoder().decode(bytes.subarray(at, at + bytes[at - 1]))
+  const find = (/** @type {number[]} */ part) => bytes.findIndex((_, at) => has(part, at))
+  if (find(OPEN_1_0) >= 0) {
+    const at = find(HOSTNAME)
+    return at < 0 ? '/' : textAt(at).slice(HOSTNAME.length)
+  }
   // A frame has a type, a channel and a size in 7 bytes, then its payload, and an end marker.
   for (let at = 0; at + 12 <= bytes.length; at += 8 + view.getUint32(at + 3))
-    if (OPEN.every((byte, index) => bytes[at + 7 + index] === byte))
-      return new TextDecoder().decode(bytes.subarray(at + 12, at + 12 + bytes[at + 11]))
+    if (has(OPEN, at + 7)) return textAt(at + 12)
   return null
 }

@@ -217,4 +217,56 @@ await channel.basicConsume(
 )
 `,
   },
+  {
+    id: 'amqpRhea',
+    code: `// AMQP 1.0: the server gives each message an outcome,
+// and a receiver gets as many as it gives credit for.
+import rhea from 'rhea'
+
+const via = rhea.websocket_connect(WebSocket)
+const url = 'ws://localhost:15670'
+const connection = rhea.connect({
+  // In Node, give host and port instead.
+  connection_details: via(url, ['amqp']),
+  hostname: 'vhost:code',
+  username: 'guest',
+  password: 'guest'
+})
+const next = (link, event) =>
+  new Promise((resolve) => link.once(event, resolve))
+
+// A dynamic source is a temporary queue.
+const receiver = connection.open_receiver({
+  name: 'courier',
+  source: {
+    dynamic: true,
+    capabilities: ['temporary-queue']
+  },
+  credit_window: 0,
+  autoaccept: false
+})
+await next(receiver, 'receiver_open')
+
+const { address } = receiver.source
+const sender = connection.open_sender(address)
+await next(sender, 'sendable')
+for (const body of ['a lamp', 'a desk', 'a chair']) {
+  await sleep(400)
+  sender.send({ body })
+  await next(sender, 'accepted')
+  console.log('accepted', body)
+}
+
+for (let n = 0; n < 3; n++) {
+  await sleep(700)
+  receiver.add_credit(1)
+  const { message, delivery } =
+    await next(receiver, 'message')
+  console.log('received', message.body)
+  delivery.accept()
+}
+await sleep(700)
+connection.close()
+`,
+  },
 ]
