@@ -24,8 +24,8 @@ pub trait MessageFilter: Debug + Send + Sync {
 /// For direct reply-to, `consume` the queue `amq.rabbitmq.reply-to` with `no_ack`. `queue_of` then gives the name to which any
 /// session publishes replies, through the default exchange. A passive declaration of that name tells whether it still exists.
 pub trait Links {
-    /// Exactly so many more `Output::Delivery` may come out, counting those that wait. The excess goes back as if it was never sent.
-    /// Settling returns no credit.
+    /// Exactly so many more `Output::Delivery` may come out, counting those that wait. The excess goes back as if it was never sent,
+    /// but counts as redelivered if another session has got later messages, or the queue is full. Settling returns no credit.
     ///
     /// The first call must precede `consume`. The consumer of a stream then needs no prefetch, and may have `no_ack`.
     fn set_credit(&mut self, session: SessionId, credit: u32);

@@ -15,8 +15,8 @@ use crate::search::Groups;
 use crate::settings::{Overflow, QueueType, Resource};
 use crate::stats::Meter;
 use crate::{
-    ConnectionId, ConsumerId, Counters, DeathReason, MessageId, Name, QueueSettings, QueueSpec, ReaderId,
-    SessionId,
+    ConnectionId, ConsumerId, Counters, DeathReason, DeliveryId, MessageId, Name, QueueSettings, QueueSpec,
+    ReaderId, SessionId,
 };
 
 /// What a queue is for.
@@ -131,6 +131,8 @@ pub(crate) struct Queue {
     /// Those that are delivered, or on their way to a client.
     pub held: IdMap<Entry>,
     pub held_bytes: u64,
+    /// The session of the last delivery, and its first one since another session has had one.
+    pub last_run: Option<(SessionId, DeliveryId)>,
     /// The held entries that another server has removed. They don't become ready again.
     pub removed_while_held: BTreeSet<MessageId>,
     pub leaving: VecDeque<Leaving>,
@@ -184,6 +186,7 @@ impl Queue {
             ready: Ready::new(kind == QueueType::Quorum),
             held: IdMap::default(),
             held_bytes: 0,
+            last_run: None,
             removed_while_held: BTreeSet::new(),
             leaving: VecDeque::new(),
             dead: DeadLetters::default(),

@@ -208,6 +208,7 @@ impl Queues {
         };
         let message = entry.message;
         queue.hold(entry);
+        queue.last_run = queue.last_run.filter(|(last, _)| *last == to).or(Some((to, delivery)));
         self.agenda.delivered_at = self.now;
         self.agenda.dispatched += 1;
         let timeout = queue.settings.consumer_timeout.unwrap_or(self.limits.consumer_timeout);

@@ -185,7 +185,11 @@ impl Queues {
             session.link.as_mut()?.records.push_front(outgoing);
         }
         let held = self.take_delivery(id, delivery)?;
-        let entry = self.take_entry(held.queue, held.message)?;
+        let mut entry = self.take_entry(held.queue, held.message)?;
+        let queue = self.queues.get(&held.queue)?;
+        // Only a redelivered message may reach a consumer after a later one, or exceed a length limit.
+        entry.is_redelivered |= queue.last_run.is_none_or(|(last, since)| last != id || since > delivery)
+            || queue.refuses(entry.body_bytes as usize);
         self.make_ready(held.queue, entry, false);
         Some(())
     }

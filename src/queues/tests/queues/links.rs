@@ -65,6 +65,17 @@ fn deliveries_beyond_a_smaller_credit_go_back_as_if_never_sent() {
 }
 
 #[test]
+fn a_delivery_that_goes_back_behind_a_later_one_counts_as_redelivered() {
+    let mut h = Harness::new();
+    h.declare("q", &[]);
+    attach(&mut h, "q", 1, prefetch(0));
+    h.subscribe(B, "q", prefetch(0));
+    h.send("q", "a b");
+    h.set_credit(A2, 0);
+    assert_eq!(h.seen(), "B:b B:a*");
+}
+
+#[test]
 fn a_drain_ends_after_a_backlog_that_is_not_in_memory() {
     for (credit, expected) in [(0, 0), (700, 700), (5000, 1000)] {
         let mut h = Harness::with_cache(1000);
