@@ -14,7 +14,7 @@ pub enum Mutation {
     NoRequeueOnClose,
     /// A requeued message goes to the end of its queue.
     RequeueAtTail,
-    /// A consumer gets one message more than its prefetch.
+    /// A consumer gets one message more than its prefetch, and a link one more than its credit.
     PrefetchOffByOne,
     /// A dead letter's tombstone is committed in a batch before its new entry.
     DeadLetterInTwoBatches,

@@ -279,7 +279,7 @@ impl Session {
 
     /// True if its shared prefetch or its credit allows no more.
     pub fn is_full(&self) -> bool {
-        let spare = i64::from(mutated(Mutation::PrefetchOffByOne));
+        let spare = i64::from(mutated(Mutation::PrefetchOffByOne) && self.link.is_none());
         self.is_silent
             || self.prefetch > 0 && self.limited >= self.prefetch
             || self.credit.is_some_and(|credit| credit + spare <= 0)

@@ -1,6 +1,7 @@
 //! The server's messages: credit, draining, the session's window, and the client's settlements.
 
 use bytes::{Buf, Bytes};
+use tabmq_queues::mutation::{Mutation, mutated};
 
 use super::session::{Outgoing, left_of};
 use super::{Endpoint, LinkId, Request, Socket, write};
@@ -88,6 +89,7 @@ impl Endpoint {
             return Ok(());
         }
         if let Some(credit) = flow.number(6)? {
+            let credit = credit.saturating_add(mutated(Mutation::PrefetchOffByOne).into());
             link.credit = left_of(credit, flow.number(5)?.unwrap_or(0), link.delivery_count);
         }
         link.drains = flow.flag(8)?;

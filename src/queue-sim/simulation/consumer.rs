@@ -99,8 +99,6 @@ impl Role for Consumer {
             link.call(&methods::qos(prefetch));
             link.call(&methods::consume(&queue.name, no_ack, arguments));
         }
-        // Only the server knows whether it has seen the end of this client's last connection.
-        let view = host.server(link.server).and_then(|server| server.queues()?.queue("/", &queue.name));
         self.reader = Some(Reader {
             channel: link.channel,
             server: link.server,
@@ -108,8 +106,7 @@ impl Role for Consumer {
             opened_at: judge.ledger.now,
             prefetch: if self.uses_gets { 0 } else { prefetch },
             no_ack,
-            is_alone: queue.consumers == 1
-                && view.is_some_and(|view| view.consumers == 0 && view.unacked == 0),
+            is_alone: queue.has_one_reader(host, link.server),
             is_closing: false,
             held: BTreeMap::new(),
         });

@@ -5,6 +5,7 @@ use tabmq_base::rng::Rng;
 use tabmq_queues::{Table, Value};
 
 use crate::methods::{bind, declare_exchange, declare_queue, declare_transient_queue};
+use crate::{Host, ServerId};
 
 /// A fanout exchange.
 pub(super) const FANOUT: &str = "all";
@@ -54,7 +55,10 @@ pub(super) struct Queue {
     pub(super) is_in_fanout: bool,
     /// True if its consumers may do without acks.
     pub(super) allows_no_ack: bool,
+    /// Those of 0-9-1.
     pub(super) consumers: usize,
+    /// True if a client of AMQP 1.0 reads it.
+    pub(super) has_receiver: bool,
 }
 
 impl Queue {
@@ -66,6 +70,14 @@ impl Queue {
     /// True if publishers send to it.
     pub(super) fn is_target(&self) -> bool {
         self.origin.is_none() && !self.has_source
+    }
+
+    /// True if no other client holds or takes its messages. Only the server knows whether it has seen the end of this client's last
+    /// connection.
+    pub(super) fn has_one_reader(&self, host: &Host, server: ServerId) -> bool {
+        let view = host.server(server).and_then(|server| server.queues()?.queue("/", &self.name));
+        self.consumers + usize::from(self.has_receiver) == 1
+            && view.is_some_and(|view| view.consumers == 0 && view.unacked == 0)
     }
 
     /// Messages of the same rank keep their order.
@@ -104,6 +116,14 @@ impl Layout {
             queues.push(Queue { name, has_source: true, consumers, ..Queue::default() });
         }
         Self { queues }
+    }
+
+    /// Gives most durable queues a receiver of AMQP 1.0. It may replace a consumer, except in the first queue, so that one is left.
+    pub(super) fn add_receivers(&mut self, rng: &mut Rng) {
+        for (at, queue) in self.queues.iter_mut().enumerate() {
+            queue.has_receiver = queue.kind != Kind::Transient && !one_in(rng, 3);
+            queue.consumers -= usize::from(queue.has_receiver && at > 0 && !one_in(rng, 3));
+        }
     }
 
     /// The indexes of the queues that are `wanted`.

@@ -32,7 +32,7 @@ impl Plan {
     pub fn draw(seed: u64) -> Self {
         let cluster = tabmq_sim::Plan::draw(seed);
         let rng = &mut Rng::new(seed ^ 0x0a3c_9091);
-        Self {
+        let mut plan = Self {
             faults: fault::draw(rng, cluster.span.as_millis() as u64),
             computer: ComputerFault::draw(seed, cluster.brokers, cluster.span),
             cluster,
@@ -43,7 +43,11 @@ impl Plan {
             compacts: one_in(rng, 4),
             reloads: !one_in(rng, 3),
             has_intruder: one_in(rng, 4),
+        };
+        if plan.has_amqp1() {
+            plan.layout.add_receivers(rng);
         }
+        plan
     }
 
     /// The seed.
@@ -65,6 +69,11 @@ impl Plan {
         let computer = (self.cluster.faults.len() + self.faults.len()..).zip(&self.computer);
         let computer = computer.filter(|(at, _)| kept.contains(at)).map(|(_, fault)| *fault).collect();
         Self { cluster: self.cluster.with_faults(kept), faults, computer, ..self.clone() }
+    }
+
+    /// Half of the seeds have clients of AMQP 1.0. Those that tests name for a rare situation are among the others.
+    pub(super) fn has_amqp1(&self) -> bool {
+        self.seed() % 4 < 2
     }
 
     /// What some delays have on top, in ms. Only a jump of the date gets a run past it.

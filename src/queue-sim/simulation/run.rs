@@ -13,12 +13,12 @@ use tabmq_sim::{Affected, HasWallClock, Schedule, WithComputer, World};
 
 use super::intruder::Intruder;
 use super::invariants::{journal_matches_memory, length_limit, progress};
-use super::jms;
 use super::layout::{SOURCE, SOURCE_PARTITIONS};
 use super::link::Phase;
 use super::plan::Plan;
 use super::servers::{self, Servers};
 use super::workload::Workload;
+use super::{amqp1, jms};
 use crate::kafka::{self, KafkaClient};
 use crate::{Heard, Host};
 
@@ -83,6 +83,7 @@ struct Run<'a> {
     intruder: Intruder,
     workload: Workload,
     jms: jms::Workload,
+    amqp1: amqp1::Workload,
     servers: Servers,
     schedule: Schedule,
     checker: Checker,
@@ -118,6 +119,7 @@ impl<'a> Run<'a> {
             intruder: Intruder::new(&world, plan.seed()),
             workload: Workload::new(plan, &world, is_traced),
             jms: jms::Workload::new(plan.seed(), plan.body_bytes),
+            amqp1: amqp1::Workload::new(plan),
             servers: Servers::default(),
             schedule: Schedule::new(Vec::new(), world.now()),
             checker: Checker::default(),
@@ -264,6 +266,7 @@ impl<'a> Run<'a> {
     fn begin(&mut self, phase: Phase) {
         self.workload.begin(phase, &mut self.host);
         self.jms.begin(phase, &mut self.host, &mut self.workload.judge);
+        self.amqp1.begin(phase, &mut self.host, &mut self.workload.judge);
     }
 
     /// Begins a phase, and runs until no client waits and `is_done`.
@@ -271,7 +274,8 @@ impl<'a> Run<'a> {
         self.begin(phase);
         self.until(&format!("the phase {phase:?} ends"), |run| {
             is_done(run)?;
-            run.workload.waits_for().or_else(|| run.jms.waits_for()).map_or(Ok(()), Err)
+            let awaited = run.workload.waits_for().or_else(|| run.jms.waits_for());
+            awaited.or_else(|| run.amqp1.waits_for()).map_or(Ok(()), Err)
         })
     }
 
@@ -298,11 +302,12 @@ impl<'a> Run<'a> {
 
     /// Runs the next event, and checks it. Returns false if there is none until `until`.
     fn step(&mut self, until: Instant) -> Result<bool, Violation> {
-        let Self { world, host, workload, jms, admin, intruder, servers, schedule, .. } = self;
+        let Self { world, host, workload, jms, amqp1, admin, intruder, servers, schedule, .. } = self;
         let due = [
             host.next_at(),
             workload.next_at(),
             jms.next_at(),
+            amqp1.next_at(),
             admin.wake_at,
             intruder.producer.wake_at,
             servers.next_at(),
@@ -328,6 +333,7 @@ impl<'a> Run<'a> {
                 workload.act(world, host);
             }
             jms.act(host, &mut workload.judge);
+            amqp1.act(host, &mut workload.judge);
             host.wake(world);
         }
         self.hear();
@@ -343,10 +349,12 @@ impl<'a> Run<'a> {
                     self.digest =
                         (self.digest ^ checksum).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(23);
                     self.jms.hear(socket, Some(&bytes), &mut self.host, &mut self.workload.judge);
+                    self.amqp1.hear(socket, Some(&bytes), &mut self.host, &mut self.workload.judge);
                     self.workload.receive(socket, bytes, &mut self.host);
                 }
                 Heard::Closed(socket) => {
                     self.jms.hear(socket, None, &mut self.host, &mut self.workload.judge);
+                    self.amqp1.hear(socket, None, &mut self.host, &mut self.workload.judge);
                     self.workload.closed(socket);
                 }
                 Heard::State(id, state) => self.servers.changed(id, &state, &mut self.workload.judge),

@@ -42,6 +42,15 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
     }
 }
 
+/// Between clients of AMQP 1.0, not even the encoding changes.
+pub(in crate::simulation) fn bare(number: Number, sent: &[u8], received: &[u8]) -> Checked {
+    if sent == received {
+        Ok(())
+    } else {
+        Err(violation(format!("the bare message of {number} has changed")))
+    }
+}
+
 /// Without what the server adds or removes.
 fn lasting(properties: &Properties) -> Properties {
     let mut headers = properties.headers.clone().unwrap_or_default();

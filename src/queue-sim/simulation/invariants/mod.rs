@@ -3,7 +3,8 @@
 mod acks_are_final;
 mod confirmed_kept;
 mod connections_stay;
-mod content_intact;
+pub(super) mod content_intact;
+pub(super) mod credit_holds;
 mod deaths_have_reasons;
 pub(super) mod definitions_kept;
 mod fenced_confirms_nothing;

@@ -1,6 +1,7 @@
 //! The queue server on real brokers, in virtual time.
 #![cfg(not(target_arch = "wasm32"))]
 
+mod amqp1;
 mod damage;
 mod full_disk;
 mod jms;
