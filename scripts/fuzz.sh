@@ -7,7 +7,8 @@ cd "$ROOT"
 minutes=${1:-10}
 [ $# = 0 ] || shift
 if [ $# = 0 ]; then
-  set -- amqp_connection amqp_frames batches client_login frames import logins openwire_connection recovery requests selectors stomp_connection
+  set -- amqp1_connection amqp1_values amqp_connection amqp_frames batches client_login frames import logins openwire_connection \
+    recovery requests selectors stomp_connection
 fi
 if ! cargo fuzz --version >/dev/null 2>&1; then
   echo "fuzz: installing cargo-fuzz (about 2 min)"

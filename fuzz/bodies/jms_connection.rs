@@ -1,10 +1,11 @@
-//! Two connections of STOMP or OpenWire to real queues, with any frames, bytes, waits, commits and blocks. The server does not
+//! Two connections of STOMP, OpenWire or AMQP 1.0 to real queues, with any frames, bytes, waits, commits and blocks. The server does not
 //! spin, and when the connections have ended no message is held, and no consumer and no temporary destination is left.
 
 use bytes::Bytes;
 use tabmq::jms::{Broker, Connection, Context, Wire};
-use tabmq::queues::{ConnectionId, Options, Output, QueueSpec, Queues};
+use tabmq::queues::{ConnectionId, Message, Options, Output, QueueSpec, Queues, ReaderId, TopicRequest};
 use tabmq::time::{Duration, Instant};
+use tabmq_queues::Links;
 
 use super::script::Script;
 
@@ -155,6 +156,21 @@ impl<S: Socket> Server<S> {
         for batch in std::iter::from_fn(|| self.queues.take_batch()).collect::<Vec<_>>() {
             self.queues.committed(self.next_offset);
             self.next_offset += batch.len() as i64;
+        }
+        // Each stream has as many empty records as its readers ask for.
+        for request in std::iter::from_fn(|| self.queues.pop_topic_request()).collect::<Vec<_>>() {
+            match request {
+                TopicRequest::Create { id, .. }
+                | TopicRequest::Delete { id, .. }
+                | TopicRequest::Append { id, .. }
+                | TopicRequest::List { id }
+                | TopicRequest::Open { reader: ReaderId(id), .. } => self.queues.topic_done(id, Ok(true)),
+                TopicRequest::Credit { reader, records: 0 } => self.queues.caught_up(reader, 1),
+                TopicRequest::Credit { reader, records } => {
+                    (0..records).for_each(|_| self.queues.topic_record(reader, 0, 0, Message::default()));
+                }
+                TopicRequest::Close(_) => {}
+            }
         }
     }
 

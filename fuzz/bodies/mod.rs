@@ -4,6 +4,8 @@
 // Each target uses only one of these modules.
 #![allow(dead_code)]
 
+pub mod amqp1_connection;
+pub mod amqp1_values;
 pub mod amqp_connection;
 pub mod amqp_frames;
 pub mod batches;

@@ -95,6 +95,22 @@ fn the_queues_survive_any_bytes_of_an_amqp_connection() {
 }
 
 #[test]
+fn values_of_amqp_1_0_are_read_or_refused() {
+    drive("amqp1_values", bodies::amqp1_values::run, bodies::amqp1_values::seeds(), 6000);
+}
+
+#[test]
+fn the_queues_survive_any_bytes_of_amqp_1_0() {
+    for seed in bodies::amqp1_connection::seeds() {
+        assert!(
+            bodies::amqp1_connection::deliveries(&seed) > 1,
+            "the fuzzer begins with valid conversations"
+        );
+    }
+    drive("amqp1_connection", bodies::amqp1_connection::run, bodies::amqp1_connection::seeds(), 1000);
+}
+
+#[test]
 fn the_queues_survive_any_bytes_of_stomp() {
     for seed in bodies::stomp_connection::seeds() {
         assert!(
@@ -131,6 +147,8 @@ fn selectors_are_read_or_refused() {
 fn seeds_are_written() {
     let Ok(folder) = std::env::var("TABMQ_FUZZ_SEEDS") else { return };
     for (name, seeds) in [
+        ("amqp1_connection", bodies::amqp1_connection::seeds()),
+        ("amqp1_values", bodies::amqp1_values::seeds()),
         ("amqp_connection", bodies::amqp_connection::seeds()),
         ("amqp_frames", bodies::amqp_frames::seeds()),
         ("batches", bodies::batches::seeds()),
