@@ -300,3 +300,15 @@ test("ActiveMQ's and Artemis's ports and users are found", (t) => {
     )
   }
 })
+
+test("ActiveMQ's port for AMQP 1.0 takes no other port's place, and needs a connector if the XML lists any", (t) => {
+  const mq = { image: 'apache/activemq-artemis', ports: ['2:5672', '1:61616'], volumes: ['.:/opt/conf'] }
+  function kinds(...uris) {
+    const xml = `<core>${uris.map((uri) => `<acceptor name="a">tcp://0.0.0.0:${uri}</acceptor>`).join('')}</core>`
+    const [{ ports }] = withServices(t, { mq }, { 'broker.xml': xml }).queueServices
+    return ports.map(({ addresses }) => Object.keys(addresses).join())
+  }
+  assert.deepEqual(kinds(), ['activemqAmqp,openwire'])
+  assert.deepEqual(kinds('61616?protocols=AMQP'), ['openwire'])
+  assert.deepEqual(kinds('5672?protocols=AMQP', '61616?sslEnabled=true'), ['openwire', 'activemqAmqp'])
+})

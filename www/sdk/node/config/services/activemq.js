@@ -10,6 +10,7 @@ const [MQTT, JMX] = ['MQTT is not supported', 'JMX is not supported']
 /** @type {Record<number, string>} */
 const UNSUPPORTED = {
   1883: MQTT,
+  5672: 'its XML has no connector for AMQP there',
   1098: JMX,
   1099: JMX,
   5445: "HornetQ's protocol is not supported",
@@ -104,7 +105,9 @@ function connectorsIn(xml) {
   ]
   const hasTls = (/** @type {string} */ uri) => /^[\w+]*(ssl|wss)|sslEnabled=true/.test(uri)
   // The usual ports must not offer a way around TLS.
-  const usual = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614', 'amqp://:5672']
+  const usual = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
+  // A file may keep all its connectors local, so it gets none for AMQP that it doesn't list.
+  if (uris.length === 0) usual.push('amqp://:5672')
   /** @type {Map<number, import('./queue-service.js').Served>} */ const served = new Map()
   for (const uri of [...usual, ...uris]) {
     const [, scheme, address, port] = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(\d{1,5})\b/.exec(uri) ?? []
@@ -117,6 +120,8 @@ function connectorsIn(xml) {
       : protocols.includes('STOMP')
         ? 'stomp'
         : 'activemqAmqp'
+    // Released programs reach the usual ports with their usual protocols.
+    if (kind === 'activemqAmqp' && served.has(Number(port))) continue
     served.set(Number(port), { kind, address, secure: hasTls(uri) ? { unmet } : undefined })
   }
   return served

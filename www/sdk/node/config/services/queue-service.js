@@ -76,5 +76,7 @@ export function portsOf(service, served, unsupported, onHostNetwork) {
       : 'no port for clients that tabmq serves'
     result.warnings.push(`${service.name} publishes ${has}, so it gets its own port ${port}`)
   }
-  return { ...result, ports: [...plain, ...secured] }
+  const isOptional = (/** @type {FilePorts} */ { addresses = {} }) => Object.keys(addresses).join() === 'activemqAmqp'
+  const ports = [...plain, ...secured].sort((one, other) => Number(isOptional(one)) - Number(isOptional(other)))
+  return { ...result, ports }
 }
