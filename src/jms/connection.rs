@@ -109,9 +109,9 @@ impl Connection {
         self.resume(context);
     }
 
-    /// True if it has stopped at a message, after `set_blocked`.
+    /// True if it has stopped at a message or waits for credit, after `set_blocked`.
     pub fn is_held_up(&self) -> bool {
-        self.link.is_blocked && self.stall == Some(Stall::Server)
+        self.link.is_blocked && (self.stall == Some(Stall::Server) || self.client.is_starved)
     }
 
     /// While blocked, the connection stops at its next message.

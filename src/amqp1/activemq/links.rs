@@ -72,6 +72,15 @@ impl ActiveMq {
     ) -> Result<(), tabmq_jms::Error> {
         let Some(Link { role, temporary }) = self.links.remove(&id) else { return Ok(()) };
         match role {
+            // The endpoint drops the message that has ended the link, and those behind it, whatever their transaction.
+            Role::Producer(_) if self.endpoint.has_detached(id) => {
+                let error = tabmq_jms::Error::new("The server has ended a producer's link");
+                for link in self.links.values() {
+                    if let Role::Coordinator(transactions) = &link.role {
+                        transactions.iter().for_each(|name| client.fail_transaction(name, &error));
+                    }
+                }
+            }
             Role::Producer(_) => {}
             Role::Coordinator(transactions) => {
                 transactions.iter().try_for_each(|name| client.discharge(name, false, context))?;

@@ -38,8 +38,8 @@ enum Reply {
 pub struct ActiveMq {
     endpoint: Endpoint,
     user: String,
-    /// What `Socket::is_blocked` was at the last `read`.
-    was_blocked: bool,
+    /// Set if the socket was blocked at the last `read`: the bytes that its producers have sent since the block began.
+    blocked_bytes: Option<usize>,
     replies: VecDeque<Reply>,
     links: SortedMap<LinkId, Link>,
     consumers: SortedMap<ConsumerNumber, LinkId>,
@@ -60,7 +60,7 @@ impl ActiveMq {
         Self {
             endpoint: Endpoint::new(offer),
             user: String::new(),
-            was_blocked: false,
+            blocked_bytes: None,
             replies: VecDeque::new(),
             links: SortedMap::new(),
             consumers: SortedMap::new(),

@@ -15,6 +15,8 @@ use crate::performatives::Open;
 use crate::types::{Fields, Value, code};
 
 const INTERNAL_ERROR: Condition = Condition::new("internal-error");
+/// While it is blocked, the connection is read until its remaining credit has brought in so many bytes.
+const BLOCKED_BYTES_MAX: usize = 32 << 20;
 
 impl ActiveMq {
     /// Ends a request of the JMS client.
@@ -151,7 +153,9 @@ impl Wire for ActiveMq {
     /// While publishers are blocked, it reads on and withholds their credit, since acks share the socket.
     fn read(&mut self, socket: &mut Socket, client: &mut Client, context: &mut Context) -> Progress {
         client.use_links(outbound::encode);
-        if std::mem::replace(&mut self.was_blocked, socket.is_blocked) && !socket.is_blocked {
+        if socket.is_blocked {
+            self.blocked_bytes.get_or_insert(0);
+        } else if self.blocked_bytes.take().is_some() {
             self.endpoint.unblock(socket);
         }
         if !self.own_settlements.is_empty() {
@@ -159,7 +163,11 @@ impl Wire for ActiveMq {
             return Progress::Handled;
         }
         let mut next = self.endpoint.pop_request();
+        if next.is_none() && !socket.input.is_empty() && self.blocked_bytes > Some(BLOCKED_BYTES_MAX) {
+            return Progress::Blocked;
+        }
         if next.is_none() && !self.endpoint.read(context.now, socket) {
+            client.set_starved(socket.is_blocked && self.endpoint.is_starved());
             return Progress::Incomplete;
         }
         // One at a time, so that its events are written before the next one looks at a link's credit. But no call follows a close.

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use tabmq_base::time::Dated;
+use tabmq_jms::limits::PROPERTY_BYTES_MAX;
 use tabmq_jms::{Address, Client, Context, Error, Linked, Sending, Verdict};
 
 use super::inbound::{self, malformed};
@@ -23,6 +24,9 @@ impl ActiveMq {
         context: &mut Context,
     ) {
         let Some(Link { role, .. }) = self.links.get_mut(&link) else { return };
+        if let (Role::Producer(_), Some(bytes)) = (&role, &mut self.blocked_bytes) {
+            *bytes += payload.len();
+        }
         client.begin_request(id.is_some());
         let result = Sections::read(payload).map_err(malformed).and_then(|sections| match role {
             Role::Producer(to) => send(to.clone(), &sections, transaction.as_ref(), client, context),
@@ -31,7 +35,8 @@ impl ActiveMq {
             }
             Role::Consumer(_) => Err(Error::new("A receiver can't send")),
         });
-        if let (Err(error), Some(name), None) = (&result, &transaction, id) {
+        // Qpid JMS commits without waiting for the outcomes of a transaction's sends.
+        if let (Err(error), Some(name)) = (&result, &transaction) {
             client.fail_transaction(name, error);
         }
         let state = result.clone().unwrap_or_default();
@@ -77,6 +82,12 @@ fn send(
     client: &mut Client,
     context: &mut Context,
 ) -> Result<Value, Error> {
+    // Each name in a list takes many times its bytes.
+    let is_long =
+        |index| sections.properties.get(index).as_text().is_some_and(|it| it.len() > PROPERTY_BYTES_MAX);
+    if is_long(property::TO) || is_long(property::REPLY_TO) {
+        return Err(Error::new(format!("An address has at most {PROPERTY_BYTES_MAX} bytes")));
+    }
     let to = to.or_else(|| Some(parse_address(sections.properties.get(property::TO).as_str()?).0));
     let to = to.ok_or_else(|| Error::new("Missing to field for message sent to an anonymous producer"))?;
     let (mut message, cuts) = inbound::read(sections, context.queues.date().as_timestamp())?;

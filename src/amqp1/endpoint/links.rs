@@ -56,6 +56,11 @@ impl Endpoint {
         self.links.contains_key(&id)
     }
 
+    /// True from the server's detach until the client's.
+    pub fn has_detached(&self, id: LinkId) -> bool {
+        self.links.get(&id).is_some_and(|link| link.is_detached)
+    }
+
     /// Ends a link because of its client's mistake.
     pub fn fail(&mut self, link: LinkId, error: &Error, socket: &mut Socket) {
         self.detach(link, Some(error), socket);

@@ -22,6 +22,9 @@ pub trait Linked {
     /// event and each change of `Link::is_blocked`.
     fn use_links(&mut self, encode: Encode);
 
+    /// Says whether a producer waits for credit that a block withholds, for `Connection::is_held_up`.
+    fn set_starved(&mut self, is_starved: bool);
+
     /// As `send`. `complete` gets the message in the form of the queues.
     fn send_with(
         &mut self,
@@ -86,6 +89,10 @@ impl Credit {
 impl Linked for Client {
     fn use_links(&mut self, encode: Encode) {
         self.encode = Some(encode);
+    }
+
+    fn set_starved(&mut self, is_starved: bool) {
+        self.is_starved = is_starved;
     }
 
     fn send_with(

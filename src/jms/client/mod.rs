@@ -101,6 +101,7 @@ pub struct Client {
     pub(crate) port_users: Option<PortUsers>,
     /// Set for a client of AMQP 1.0.
     pub(crate) encode: Option<Encode>,
+    pub(crate) is_starved: bool,
     consumers: SortedMap<ConsumerNumber, Consumer>,
     last_consumer: ConsumerNumber,
     last_sequence: u64,
@@ -135,6 +136,7 @@ impl Client {
             has_logged_in: false,
             port_users: None,
             encode: None,
+            is_starved: false,
             consumers: SortedMap::new(),
             last_consumer: 0,
             last_sequence: 0,

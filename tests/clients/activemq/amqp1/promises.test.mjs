@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { Peer, until } from '../../amqp1/peer.mjs'
 import { bodyOf } from '../../amqp1/program.mjs'
 import { BARE, isIntact, simpleValues, UUID } from '../../amqp1/samples.mjs'
-import { encodeMessage, long, make, showMessage, types, uuid } from '../../amqp1/values.mjs'
+import { encodeMessage, fieldsOf, long, make, showMessage, types, uuid } from '../../amqp1/values.mjs'
 import { defer } from '../../../support/node.mjs'
 import { Stomp } from '../../../support/stomp.mjs'
 import { startTabmq } from '../tabmq.mjs'
@@ -14,7 +14,7 @@ const header = { durable: true }
 const bodies = (deliveries) => deliveries.map(bodyOf).join(' ')
 
 test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
-  const { cluster, activemqAmqpUrl, amqpUrl, stompUrl, crash } = await startTabmq(t, { activemqAmqpPort: 0 })
+  const { cluster, queues, activemqAmqpUrl, amqpUrl, stompUrl, crash } = await startTabmq(t, { activemqAmqpPort: 0 })
   async function connect(url = activemqAmqpUrl) {
     const peer = new Peer(url)
     defer(t, () => peer.socket.destroy())
@@ -156,6 +156,24 @@ test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
     assert.match(await (await peer.sender('none')).send('x', { state }), /^rejected.*Invalid transaction id/)
   })
 
+  await t.test('a transaction is rolled back if one of its sends was refused', async () => {
+    const peer = await connect()
+    const coordinator = await peer.sender(make('coordinator', {}))
+    for (const [message, refusal] of /** @type {const} */ ([
+      [{ properties: { replyTo: 'a,'.repeat(1 << 16) }, data: 'x' }, /^rejected.*An address has at most/],
+      [{ data: Buffer.alloc(17 << 20) }, /message-size-exceeded/],
+    ])) {
+      await coordinator.send({ value: make('declare') })
+      const { transaction } = fieldsOf([...coordinator.session.outcomes.values()].at(-1))
+      const [link, state] = [await peer.sender('whole'), make('transactional', { transaction })]
+      assert.match(await link.send('a part', { state }), /accepted/)
+      assert.match(await link.send(message, { state }), refusal)
+      assert.match(await coordinator.send({ value: make('discharge', { transaction }) }), /transaction:rollback/)
+    }
+    await send(peer, 'whole', 'first')
+    assert.equal(bodies(await (await peer.receiver('whole')).take()), 'first')
+  })
+
   await t.test('until the journal commits, nothing is accepted, and a publisher gets no new credit', async () => {
     const peer = await connect()
     const link = await peer.sender('blocked')
@@ -175,4 +193,27 @@ test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
     assert.equal(await link.outcome(ids.at(-1)), 'accepted')
     assert.equal(await link.send('x'), 'accepted')
   })
+
+  await t.test(
+    'during an alarm, a publisher is listed as blocked, and its credit brings in a limited size',
+    async () => {
+      const blocked = async () =>
+        (await queues.api('GET', '/api/connections')).body.filter(({ state }) => state === 'blocked').length
+      const [large, other] = [await connect(), await connect()]
+      const [link, small] = [await large.sender('large'), await other.sender('small')]
+      await until('there is credit', () => link.credit > 0 && small.credit > 0)
+      cluster.injectFault({ api: 'Produce', topic: '__queues', error: 'KAFKA_STORAGE_ERROR', count: 'always' })
+      link.transfer({ header, data: 'x' })
+      await until('the alarm is on', () => queues.state === 'blocked')
+      assert.equal(await blocked(), 0)
+
+      const ids = Array.from({ length: 6 }, () => link.transfer({ data: Buffer.alloc(9 << 20) }))
+      await until('the connection is not read', async () => (await blocked()) === 1)
+      while (small.credit > 0) small.transfer('x')
+      await until('the other one waits for credit', async () => (await blocked()) === 2)
+      cluster.clearFaults()
+      assert.equal(await link.outcome(ids.at(-1)), 'accepted')
+      assert.equal(await blocked(), 0)
+    },
+  )
 })
