@@ -4,6 +4,8 @@ pub mod code;
 pub(crate) mod error;
 mod fields;
 mod read;
+#[cfg(test)]
+mod tests;
 mod value;
 mod write;
 
