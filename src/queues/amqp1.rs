@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::{Message, Properties};
+use crate::{Client, Message, Properties, Value};
 
 /// The reserved header with a message's original sections. Other protocols neither show nor accept it: a forged one would get
 /// past the check of `user_id`.
@@ -12,6 +12,13 @@ pub const ENCODED: &str = "amqp-1.0";
 
 /// The three ways to write the descriptor of a value section.
 const VALUE: [&[u8]; 3] = [b"\0\x53\x77", b"\0\x80\0\0\0\0\0\0\0\x77", b"\0\xa3\x11amqp:amqp-value:*"];
+
+/// The name that a client has given its connection, or else its container id, unless a library has generated that as a UUID.
+pub fn given_name(client: &Client) -> Option<&str> {
+    let text = |name| client.properties.get(name).and_then(Value::as_str);
+    let is_chosen = |id: &&str| !id.is_empty() && id.bytes().filter(u8::is_ascii_hexdigit).count() < 32;
+    text("connection_name").or_else(|| text("container_id").filter(is_chosen))
+}
 
 /// True if these properties have the reserved header.
 pub fn has_sections(properties: &Properties) -> bool {

@@ -1,6 +1,6 @@
 //! What a link of AMQP 1.0 needs beyond the calls of a channel. The calls are in `calls/links.rs`.
 
-use std::fmt::Debug;
+use std::fmt;
 use std::sync::Arc;
 
 use tabmq_base::time::Instant;
@@ -11,15 +11,22 @@ use crate::{ConsumerId, DeliveryId, Message, ReaderId, SessionId, Table};
 pub const FAILURES: &str = "x-tabmq-failures";
 
 /// Which messages a stream's consumer wants.
-pub trait MessageFilter: Debug + Send + Sync {
+pub trait MessageFilter: Send + Sync {
     /// `now` is a date. Adds its work to `steps`.
     fn matches(&self, message: &Message, now: Instant, steps: &mut u64) -> bool;
 }
 
+/// As a supertrait, `Debug` would keep each filter's code for it in the wasm.
+impl fmt::Debug for dyn MessageFilter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("MessageFilter")
+    }
+}
+
 /// For a session with one consumer that goes by credit. It is a trait so that the released types get no new methods.
 ///
-/// End such a session with `detach` if its client has detached the link. In a quorum queue, `close_session` and `disconnect` count a
-/// failure for each delivery that it holds, as RabbitMQ does when a session or a connection ends in any way.
+/// In a quorum queue, `close_session` and `disconnect` count a failure for each delivery that it holds, as RabbitMQ does when a session
+/// or a connection ends in any way. For a mere detach, requeue them first.
 ///
 /// For direct reply-to, `consume` the queue `amq.rabbitmq.reply-to` with `no_ack`. `queue_of` then gives the name to which any
 /// session publishes replies, through the default exchange. A passive declaration of that name tells whether it still exists.
@@ -48,9 +55,6 @@ pub trait Links {
 
     /// Gives a stream's consumer only the messages that match. Call it before `start`.
     fn set_filter(&mut self, consumer: ConsumerId, filter: Arc<dyn MessageFilter>);
-
-    /// As `close_session`, but no delivery has failed.
-    fn detach(&mut self, session: SessionId);
 
     /// For the server: a reader has given all that its topic had at so many more of the `TopicRequest::Credit` for 0 records.
     fn caught_up(&mut self, reader: ReaderId, requests: u32);

@@ -34,7 +34,7 @@ enum Reply {
 }
 
 /// The state of one connection.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct ActiveMq {
     endpoint: Endpoint,
     user: String,
@@ -46,6 +46,13 @@ pub struct ActiveMq {
     /// The messages that the server itself is to settle: the sequence number, and whether it was sent.
     own_settlements: Vec<(ConsumerNumber, u64, bool)>,
     last_transaction: u64,
+}
+
+/// As a `Wire`, it would keep a derived one in the wasm, with those of all its fields.
+impl std::fmt::Debug for ActiveMq {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("ActiveMq")
+    }
 }
 
 impl ActiveMq {

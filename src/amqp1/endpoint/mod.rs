@@ -75,7 +75,7 @@ enum Phase {
 }
 
 /// See the file's head.
-#[derive(Clone)]
+#[derive(Debug, Clone)]
 pub struct Endpoint {
     offer: Offer,
     phase: Phase,
@@ -181,13 +181,6 @@ impl Endpoint {
             }
         }
         Ok(())
-    }
-}
-
-/// A trait object would keep a derived one in the wasm, with those of all its fields.
-impl std::fmt::Debug for Endpoint {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Endpoint")
     }
 }
 

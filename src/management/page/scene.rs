@@ -2,6 +2,7 @@
 
 use serde_json::{Value as Json, json};
 use tabmq_base::time::Duration;
+use tabmq_queues::amqp1::given_name;
 use tabmq_queues::jms::{self, Address, AddressKind};
 use tabmq_queues::settings::{ExchangeSettings, Overflow, Resource};
 use tabmq_queues::{
@@ -132,7 +133,7 @@ pub(crate) fn consumer_json(queues: &Queues, consumer: &ConsumerView, messages: 
 pub(crate) fn connections(queues: &Queues, vhost: &str) -> Json {
     let connections = clients::listed(queues).filter(|it| *it.client.vhost == *vhost);
     connections
-        .map(|it| json!({ "id": it.id.0, "name": &*it.client.name, "label": clients::label(&it) }))
+        .map(|it| json!({ "id": it.id.0, "name": &*it.client.name, "label": given_name(it.client) }))
         .collect()
 }
 

@@ -84,13 +84,6 @@ impl Links for Queues {
         }
     }
 
-    fn detach(&mut self, id: SessionId) {
-        if let Some(session) = self.sessions.get_mut(&id) {
-            session.link = None;
-        }
-        self.close_session(id);
-    }
-
     fn caught_up(&mut self, reader: ReaderId, requests: u32) {
         if let Some(link) = self.link_of(ConsumerId(reader.0)) {
             link.unanswered = link.unanswered.saturating_sub(requests);

@@ -7,7 +7,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 
 use crate::jms::CLIENT_ID;
-use crate::{Client, ConnectionId, Name, Value};
+use crate::{Client, ConnectionId, Name};
 
 /// The most closed connections that are remembered.
 const CLOSED_MAX: usize = 200;
@@ -104,7 +104,7 @@ pub(crate) struct Place<'a> {
 impl Party {
     /// The client of a connection.
     pub fn new(connection: ConnectionId, client: &Client) -> Self {
-        let given = client.properties.get("connection_name").and_then(Value::as_str);
+        let given = crate::amqp1::given_name(client);
         // JMS clients without a client id get one in this form.
         let given = given.filter(|name| !name.is_empty() && !name.starts_with("ID:"));
         Self {

@@ -288,7 +288,7 @@ test('rhea apps of both dialects are in Traffic and on the map, and their texts 
   const details = rhea.websocket_connect(queues.WebSocket)('ws://tabmq', ['amqp'], {})
   const apps = {
     rabbitmq: {
-      options: { connection_details: details, properties: { connection_name: 'shop' } },
+      options: { connection_details: details, container_id: 'shop' },
       address: '/queues/orders',
       rows: ['shop publishes to the queue orders | 1 | –', 'shop consumes from the queue orders | 1 | 0'],
       onMap: /(?=.*shop).*orders/,

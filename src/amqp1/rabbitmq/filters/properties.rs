@@ -52,13 +52,6 @@ impl ByProperties {
     }
 }
 
-/// A trait object would keep a derived one in the wasm, with those of all its fields.
-impl std::fmt::Debug for ByProperties {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("ByProperties")
-    }
-}
-
 impl MessageFilter for ByProperties {
     fn matches(&self, message: &Message, _: Instant, steps: &mut u64) -> bool {
         let (properties, application) = read(message, steps);

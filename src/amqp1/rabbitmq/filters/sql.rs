@@ -20,13 +20,6 @@ impl BySql {
     }
 }
 
-/// A trait object would keep a derived one in the wasm, with those of all its fields.
-impl std::fmt::Debug for BySql {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("BySql")
-    }
-}
-
 impl MessageFilter for BySql {
     fn matches(&self, message: &Message, now: Instant, steps: &mut u64) -> bool {
         let (properties, application) = read(message, steps);

@@ -119,7 +119,8 @@ fn only_a_quorum_queue_counts_failures_and_keeps_annotations() {
         seen.push(next(&mut h));
         modify(&mut h, &seen[1], false, false, &[("x-opt-1", text("b")), ("x-opt-2", text("c"))]);
         seen.push(next(&mut h));
-        h.detach(A2);
+        modify(&mut h, &seen[2], false, false, &[]);
+        h.close_session(A2);
         attach(&mut h, "q", 0, prefetch(0));
         seen.push(next(&mut h));
         h.close_session(A2);
@@ -240,7 +241,7 @@ fn any_session_replies_to_a_link_until_it_detaches() {
     }
     assert_eq!((h.seen(), body(&next(&mut h))), ("a".into(), "b".into()));
     assert!(h.declare_queue(B, &name, None).is_ok());
-    h.detach(A2);
+    h.close_session(A2);
     assert!(h.declare_queue(B, &name, None).is_err());
 }
 
@@ -278,7 +279,6 @@ fn a_stream_keeps_the_records_for_which_the_credit_has_gone() {
 }
 
 /// It takes more than a turn's share of work for each message.
-#[derive(Debug)]
 struct Costly;
 
 impl MessageFilter for Costly {
