@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
 
-use super::record::entry_key;
+use super::record::{FAILURES_BYTES, entry_key};
 use crate::codec::{read_table, write_table};
 use crate::entry::QueueId;
 use crate::{Message, MessageId, Table};
@@ -15,7 +15,6 @@ use crate::{Message, MessageId, Table};
 pub(crate) const ANNOTATIONS_MAX: (usize, usize) = (64, 16 << 10);
 /// They are never paged out, so no annotations are added beyond this many bytes.
 pub(crate) const AMENDED_BYTES_MAX: usize = 64 << 20;
-const FAILURES_BYTES: usize = 4;
 
 /// See the file's head.
 #[derive(Debug, Clone, Default)]
@@ -91,10 +90,4 @@ impl Amendments {
     fn table(&self, queue: QueueId, message: MessageId) -> &[u8] {
         self.get(queue, message).get(FAILURES_BYTES..).unwrap_or_default()
     }
-}
-
-/// True for what `Amendments` can have written.
-pub(super) fn is_valid(value: &[u8]) -> bool {
-    let Some(mut table) = value.get(FAILURES_BYTES..).map(Bytes::copy_from_slice) else { return false };
-    table.is_empty() || read_table(&mut table).is_ok() && table.is_empty()
 }

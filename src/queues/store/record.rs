@@ -4,7 +4,6 @@ use bytes::{Buf, BufMut, Bytes};
 use tabmq_base::time::Instant;
 pub(crate) use tabmq_journal::record::*;
 
-use super::amendments;
 use crate::access::Hashing;
 use crate::codec::{
     DecodeError, read_long, read_properties, read_short, read_table, write_long, write_properties,
@@ -19,6 +18,8 @@ use crate::{
 
 /// Versions stay below this. Text begins with a larger byte.
 const VERSIONS: u8 = 32;
+/// An entry's amendments begin with its failures.
+pub(crate) const FAILURES_BYTES: usize = 4;
 
 impl From<crate::Error> for LoadError {
     fn from(error: crate::Error) -> Self {
@@ -214,10 +215,15 @@ pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<(Entry,
         is_stored: true,
         is_redelivered: true,
     };
-    if is_amended && !amendments::is_valid(value) {
+    if is_amended && !are_amendments(value) {
         return Err(DecodeError::Cut.into());
     }
     Ok((entry, if is_amended { value } else { &[] }))
+}
+
+fn are_amendments(value: &[u8]) -> bool {
+    let Some(mut table) = value.get(FAILURES_BYTES..).map(Bytes::copy_from_slice) else { return false };
+    table.is_empty() || read_table(&mut table).is_ok() && table.is_empty()
 }
 
 pub(crate) fn binding_key(vhost: &str, source: &str, binding: &Binding) -> Vec<u8> {
