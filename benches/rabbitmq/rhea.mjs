@@ -40,7 +40,7 @@ export async function rateOf(work, url, queue, count) {
   const connection = rhea.connect({ host, port: Number(port), ...options })
   await once(connection, 'connection_open')
   const ms = await timed(() => work(connection, `/queues/${queue}`, count))
-  connection.close()
-  await once(connection, 'connection_close')
+  // RabbitMQ may send a transfer after its close, which rhea takes for an error.
+  await new Promise((resolve) => connection.on('connection_close', resolve).on('error', resolve).close())
   return count / (ms / 1000)
 }
