@@ -53,7 +53,7 @@ impl Selector {
             return Ok(None);
         }
         let condition =
-            parser::parse(source, tokens::split(source, tokens::skip_blanks, tokens::next)?, None)?;
+            parser::parse(source, tokens::split(source, &tokens::skip_blanks(source), tokens::next)?, None)?;
         Ok(Some(Self { text: text.to_owned(), converts: source.len() < text.len(), condition }))
     }
 

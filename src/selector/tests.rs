@@ -34,6 +34,7 @@ fn a_condition_is_true_false_or_unknown() {
         ("s LIKE 'it''_ %!%' ESCAPE '!'", yes),
         ("s LIKE '%0%0%0%'", no),
         ("s IN ('a', 'it''s 100%') /* why */ -- not\n", yes),
+        ("--\nn = --5 /**/", yes),
         ("yes AND N IS NULL AND n IS NOT NULL", yes),
         ("ten = 10.0", no),
         ("s", no),

@@ -22,7 +22,7 @@ pub(crate) enum Token {
 /// The tokens, each with the index of its first byte.
 pub(crate) fn split(
     source: &str,
-    skip_blanks: fn(&str) -> &str,
+    skip_blanks: &dyn Fn(&str) -> &str,
     next: fn(&str) -> Result<(Token, usize), &'static str>,
 ) -> Result<Vec<(Token, usize)>, Invalid> {
     let (mut tokens, mut rest) = (Vec::new(), skip_blanks(source));
@@ -39,12 +39,16 @@ pub(crate) fn invalid(source: &str, at: usize, why: &str) -> Invalid {
     Invalid(format!("{why} at character {}", source[..at].chars().count() + 1))
 }
 
-/// Skips white space and whole comments.
-pub(crate) fn skip_blanks(mut text: &str) -> &str {
-    loop {
+/// Skips white space and whole comments at the start of any rest of `source`.
+pub(crate) fn skip_blanks(source: &str) -> impl Fn(&str) -> &str {
+    // After the last end of a comment, a search for one at each sign would take quadratic time.
+    let [to_line_end, to_end] = [source.rfind(['\n', '\r']), source.rfind("*/")]
+        .map(|at| at.map_or(usize::MAX, |at| source.len() - at));
+    move |mut text| loop {
         text = text.trim_ascii_start();
-        let line = text.strip_prefix("--").and_then(|rest| rest.split_once(['\n', '\r']));
-        match line.or_else(|| text.strip_prefix("/*")?.split_once("*/")) {
+        let line = text.strip_prefix("--").filter(|rest| rest.len() >= to_line_end);
+        let block = text.strip_prefix("/*").filter(|rest| rest.len() >= to_end);
+        match line.and_then(|rest| rest.split_once(['\n', '\r'])).or_else(|| block?.split_once("*/")) {
             Some((_, rest)) => text = rest,
             None => return text,
         }

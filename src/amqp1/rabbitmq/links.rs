@@ -110,7 +110,11 @@ impl Links {
         match output {
             Output::Delivery(session, delivery) => {
                 let token = delivery.id.map(|id| id.0);
-                endpoint.send(session.number, token, convert::from_queues(&delivery), socket);
+                let is_sent = endpoint.send(session.number, token, convert::from_queues(&delivery), socket);
+                if !is_sent && token.is_none() {
+                    let text = "dropped a message that exceeds the max-message-size of a receiver of settled messages.";
+                    context.queues.warn("AMQP 1.0 limits", "max-message-size", text);
+                }
             }
             Output::Confirm { session, ticket, accepted } => {
                 if let Some(Link { role: Role::Publisher(publisher), .. }) = self.all.get_mut(&session.number)

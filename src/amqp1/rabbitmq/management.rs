@@ -258,10 +258,13 @@ impl<'a> Body<'a> {
     }
 
     fn arguments(&self) -> Result<Table, Error> {
-        match self.get("arguments") {
-            value @ (Value::Null | Value::Map(_)) => Ok(convert::table(value)),
-            _ => Err(bad("the property 'arguments' must be a map".into())),
+        let value = self.get("arguments");
+        let table = convert::table(value);
+        if !matches!(value, Value::Null | Value::Map(_)) || table.0.len() < value.entries().len() {
+            let text = "the property 'arguments' must be a map with names of at most 255 bytes, and types that AMQP 0-9-1 has";
+            return Err(bad(text.into()));
         }
+        Ok(table)
     }
 }
 

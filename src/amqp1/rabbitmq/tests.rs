@@ -297,6 +297,19 @@ fn the_hosts_limits_apply() {
 }
 
 #[test]
+fn a_settled_message_that_its_receiver_cannot_take_is_dropped_with_a_warning() {
+    let mut rig = Rig::new();
+    rig.publish(1000);
+    let source = Value::composite(code::SOURCE, vec![Value::string("/queues/q")]);
+    let mut attach = vec![Value::string("small"), Uint(1), Bool(true), Value::Ubyte(1), Null, source];
+    attach.resize(10, Null);
+    attach.push(Value::Ulong(500));
+    rig.frame(code::ATTACH, attach, &[]);
+    assert_eq!(rig.flow(1, 1), ["detach amqp:link:message-size-exceeded"]);
+    assert!(rig.queues.warnings().iter().any(|text| text.starts_with("dropped a message")));
+}
+
+#[test]
 fn answers_that_nobody_takes_are_bounded() {
     let mut rig = Rig::new();
     rig.manage(0);

@@ -29,7 +29,7 @@ impl Sql {
         if source.chars().count() > CHARACTERS_MAX {
             return Err(Invalid(format!("an expression has at most {CHARACTERS_MAX} characters")));
         }
-        let tokens = crate::tokens::split(source, str::trim_ascii_start, tokens::next)?;
+        let tokens = crate::tokens::split(source, &str::trim_ascii_start, tokens::next)?;
         if tokens.len() > TOKENS_MAX {
             return Err(Invalid(format!("an expression has at most {TOKENS_MAX} tokens")));
         }
