@@ -1,8 +1,7 @@
 //! The JSON of a journal that is exported to RabbitMQ. `www/sdk/node/migrate/rabbitmq/definitions.js` reads it.
 
-use std::collections::BTreeSet;
-
 use serde_json::{Value as Json, json};
+use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::Instant;
 use tabmq_queues::access::Access;
 use tabmq_queues::{Export, MessageId, Name, Value, amqp1};
@@ -39,7 +38,7 @@ pub fn add_messages(export: &mut Export, queue: u64, response: &str) -> Result<(
 
 fn contents(export: &Export, vhost: &Name) -> Json {
     let all = export.queues();
-    let of_shovels = BTreeSet::from_iter(all.shovel_queues());
+    let of_shovels = SortedSet::from_iter(all.shovel_queues());
     let exchanges = all.exchanges(vhost).map(|exchange| {
         let more = json!({
             "arguments": exact::table_json(&exchange.spec.arguments),

@@ -144,7 +144,9 @@ impl Export {
         read: &mut dyn FnMut(u64, usize) -> Bytes,
     ) -> Result<Vec<Waiting>, LoadError> {
         let added = self.added.range((queue, from)..(queue + 1, MessageId(0))).take(STEP.0);
-        let mut places: BTreeMap<_, _> = added.map(|(_, place)| (place.id, *place)).collect();
+        // `collect` would add a sort to the wasm.
+        let mut places = BTreeMap::new();
+        places.extend(added.map(|(_, place)| (place.id, *place)));
         for level in self.queues.queues.get(&QueueId(queue)).iter().flat_map(|queue| queue.ready.levels()) {
             for Entry { message: id, deadline, .. } in level.iter_from(from.0).take(STEP.0) {
                 let (block, bytes) = self.queues.store.place_of(id).ok_or_else(|| missing(id))?;

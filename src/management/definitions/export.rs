@@ -1,8 +1,7 @@
 //! `GET /api/definitions`: all that was declared, in a form that `import.rs` and RabbitMQ read.
 
-use std::collections::BTreeSet;
-
 use serde_json::{Value as Json, json};
+use tabmq_base::sorted::SortedSet;
 use tabmq_queues::{Destination, QueueView};
 
 use crate::request::call::Call;
@@ -17,7 +16,7 @@ pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let all = &*call.queues;
     let (mut exchanges, mut queues, mut bindings) = (Vec::new(), Vec::new(), Vec::new());
     // A shovel that reads an exchange makes its queue itself.
-    let of_shovels = BTreeSet::from_iter(all.shovel_queues());
+    let of_shovels = SortedSet::from_iter(all.shovel_queues());
     for vhost in call.vhosts(vhost).map_err(|_| bad_request("vhost_not_found"))? {
         let declared = all.exchanges(&vhost).filter(|it| !it.name.is_empty() && !it.name.starts_with("amq."));
         exchanges.extend(declared.map(|exchange| topology::exchange_definition(&vhost, &exchange)));

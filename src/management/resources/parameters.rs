@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 use tabmq_queues::{Author, Error, Queues, ShovelView, Value};
 
 use crate::request::call::Call;
-use crate::request::json::{Fields, merged, short, value_json, wrong};
+use crate::request::json::{Fields, short, value_json, wrong};
 use crate::request::response::{Reply, Response, missing, not_found};
 use crate::resources::status::{NODE, global_parameter};
 
@@ -138,7 +138,10 @@ fn status_json(vhost: &str, shovel: &ShovelView) -> Json {
     if let Some(reason) = shovel.reason {
         json["reason"] = reason.into();
     }
-    merged(json, Json::from_iter(shovel.endpoints.iter().copied()))
+    for (name, value) in shovel.endpoints.iter().copied() {
+        json[name] = value.into();
+    }
+    json
 }
 
 /// `2026-03-09 7:05:00`, as RabbitMQ's shovels write a time.

@@ -1,8 +1,9 @@
 //! Finds the accepted settings that have no effect, and warns of them. `crate::audit` has the table.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::fmt::Display;
+
+use tabmq_base::sorted::SortedMap;
 
 use crate::audit::Place;
 use crate::entry::QueueId;
@@ -84,7 +85,7 @@ impl Queues {
 
     /// A second declaration changes nothing, but only some arguments have to be equal.
     pub(super) fn audit_redeclaration(&mut self, resource: Resource, current: Table, received: &Table) {
-        let current = BTreeMap::from_iter(current.0);
+        let current = SortedMap::from_iter(current.0);
         for (name, value) in received.0.iter().filter(|(name, _)| name != "x-queue-type") {
             if !current.get(name).is_some_and(|own| own.is_equivalent(value)) {
                 let name = String::from_utf8_lossy(name);

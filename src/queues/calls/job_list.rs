@@ -1,6 +1,8 @@
 //! The jobs of one name as a list, in the order in which they were added.
 
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::BinaryHeap;
+
+use tabmq_base::sorted::SortedMap;
 
 use super::dispatch::outgoing;
 use super::jobs::{JobQueue, PAGE_BYTES};
@@ -28,7 +30,7 @@ impl JobQueue {
         known: &[u64],
     ) -> Vec<JobRow> {
         let sessions = queues.sessions.values().filter(|session| session.runs_jobs);
-        let mut progress = BTreeMap::from_iter(sessions.flat_map(|session| {
+        let mut progress = SortedMap::from_iter(sessions.flat_map(|session| {
             let all = session.progress.iter();
             all.filter_map(|(id, text)| Some((session.held.get(*id)?.message, text.clone())))
         }));

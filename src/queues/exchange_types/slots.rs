@@ -1,7 +1,9 @@
 //! The bindings of an exchange that picks one of them, as a row of numbered buckets.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
+
+use tabmq_base::sorted::SortedSet;
 
 use crate::{Binding, Destination};
 
@@ -55,8 +57,8 @@ impl Slots {
             let is_queue = matches!(binding.destination, Destination::Queue(_));
             (if self.is_weighted { *rank } else { is_queue.into() }, binding)
         });
-        let (mut row, mut seen, mut end) = (Vec::new(), BTreeSet::new(), 0);
-        for (_, binding) in BTreeSet::from_iter(ordered) {
+        let (mut row, mut seen, mut end) = (Vec::new(), SortedSet::new(), 0);
+        for (_, binding) in SortedSet::from_iter(ordered) {
             if !self.is_weighted {
                 end += 1;
             } else if seen.insert(&binding.destination) {
