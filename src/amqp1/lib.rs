@@ -17,9 +17,11 @@ mod limits;
 mod performatives;
 pub mod rabbitmq;
 pub mod sections;
+mod shown;
 mod stored;
 pub mod types;
 
 pub use activemq::ActiveMq;
 pub use error::Error;
+pub use shown::value_in;
 use types::error;

@@ -94,7 +94,7 @@ impl Connection {
         // Artemis serves AMQP 1.0 on the port of OpenWire.
         let is_foreign = is_first && self.client.encode.is_none();
         if is_foreign && matches!(bytes[..], [b'A', b'M', b'Q', b'P', _, 1, 0, 0, ..]) {
-            let text = "refused a client that speaks AMQP 1.0 on a port for OpenWire or STOMP. Open a port for it with --activemq-amqp-port, or with activemqAmqpPort in listen.";
+            let text = "refused a client that speaks AMQP 1.0 on a port for OpenWire or STOMP. Open a port for it with --activemq-amqp-port, or with --amqp-port for RabbitMQ's dialect (in listen: activemqAmqpPort, amqpPort).";
             context.queues.warn("unsupported protocols", "AMQP 1.0 for JMS", text);
         }
         if self.link.input.len() > UNREAD_BYTES_MAX {

@@ -32,19 +32,21 @@ pub fn drop_sections(properties: &mut Properties) {
     }
 }
 
-/// Where the text is in a body that is an encoded string. If the body was cut, the text ends beyond it.
-pub fn string_in(message: &Message) -> Option<Range<usize>> {
+/// Where the content is in a body that is an encoded string or binary, and true for a binary. If the body was cut, the content ends
+/// beyond it.
+pub fn bytes_in(message: &Message) -> Option<(Range<usize>, bool)> {
     message.properties.kind.as_ref().filter(|kind| *kind == ENCODED)?;
-    let (length, text) = match *VALUE.iter().find_map(|descriptor| message.body.strip_prefix(*descriptor))? {
-        [0xa1, length, ref text @ ..] => (length.into(), text),
-        [0xb1, a, b, c, d, ref text @ ..] => (u32::from_be_bytes([a, b, c, d]) as usize, text),
+    let value = VALUE.iter().find_map(|descriptor| message.body.strip_prefix(*descriptor))?;
+    let (length, text) = match *value {
+        [0xa0 | 0xa1, length, ref text @ ..] => (length.into(), text),
+        [0xb0 | 0xb1, a, b, c, d, ref text @ ..] => (u32::from_be_bytes([a, b, c, d]) as usize, text),
         _ => return None,
     };
     let start = message.body.len() - text.len();
-    Some(start..start.checked_add(length)?)
+    Some((start..start.checked_add(length)?, matches!(value[0], 0xa0 | 0xb0)))
 }
 
-/// A body as the page shows it: the text of an encoded string, and else all of it.
+/// A body as the page shows it: the content of an encoded string or binary, and else all of it.
 pub fn shown_body(message: &Message) -> &[u8] {
-    string_in(message).and_then(|text| message.body.get(text)).unwrap_or(&message.body)
+    bytes_in(message).and_then(|(text, _)| message.body.get(text)).unwrap_or(&message.body)
 }

@@ -49,6 +49,16 @@ impl ActiveMq {
         context: &mut Context,
     ) -> Result<(), Error> {
         let terminus = if attach.is_receiver { &mut attach.source } else { &mut attach.target };
+        let address = terminus.as_ref().and_then(|it| it.address().ok().flatten());
+        if let Some(address) =
+            address.filter(|it| it.starts_with("/queues/") || it.starts_with("/exchanges/"))
+        {
+            let text = format!(
+                "the address '{address:.255}' has RabbitMQ's form. On ActiveMQ's port, all of it is a queue's name. Use NAME \
+                 or topic://NAME, or connect to --amqp-port."
+            );
+            context.queues.warn("unsupported protocols", "RabbitMQ's addresses for JMS", &text);
+        }
         let dynamic = terminus.as_mut().filter(|terminus| terminus.is_dynamic());
         let temporary = dynamic.map(|terminus| add_temporary(terminus, client, context)).transpose()?;
         let role = match attach.is_receiver {

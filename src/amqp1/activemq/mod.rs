@@ -18,6 +18,7 @@ use crate::endpoint::{Endpoint, LinkId, Offer};
 use crate::performatives::Attach;
 use crate::types::Value;
 use links::Link;
+pub(crate) use outbound::of_item;
 
 /// The most bytes of a message with all its sections, and of what the queues keep of it.
 const MESSAGE_BYTES_MAX: usize = BODY_BYTES_MAX + (256 << 10);

@@ -158,7 +158,7 @@ fn timestamp(ms: i64) -> Value {
 }
 
 /// A value in a map or a stream.
-fn of_item(value: &Jms) -> Value {
+pub fn of_item(value: &Jms) -> Value {
     match value {
         Jms::U16(unit) => Value::Char((*unit).into()),
         Jms::Array(items) => Value::List(items.iter().map(of_item).collect()),

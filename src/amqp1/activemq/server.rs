@@ -8,7 +8,7 @@ use tabmq_jms::{
 
 use super::links::{Link, Role};
 use super::{ActiveMq, Reply, outbound};
-use crate::endpoint::{LinkId, Request, Socket};
+use crate::endpoint::{LinkId, Request, Socket, warn_of_skipped_login};
 use crate::error::{Condition, Error};
 use crate::frame::HEARTBEAT;
 use crate::performatives::Open;
@@ -35,6 +35,7 @@ impl ActiveMq {
     fn handle(&mut self, request: Request, socket: &mut Socket, client: &mut Client, context: &mut Context) {
         client.begin_request(true);
         match request {
+            Request::SkippedLogin => warn_of_skipped_login(context.queues),
             Request::Login(login) => {
                 let (user, password) = login.unzip();
                 let result =

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
+use tabmq_queues::Queues;
 
 use super::{Endpoint, Phase, Request, Socket, write};
 use crate::error::{Condition, Error};
@@ -37,8 +38,12 @@ impl Endpoint {
         }
         let expected = if self.phase == Phase::SaslHeader { SASL_HEADER } else { HEADER };
         socket.output.extend_from_slice(&expected);
-        if socket.take(expected.len()) != expected[..] {
+        let header = socket.take(expected.len());
+        if header != expected[..] {
             self.close(None, socket);
+            if header == HEADER[..] {
+                self.requests.push_back(Request::SkippedLogin);
+            }
         } else if self.phase == Phase::SaslHeader {
             write(socket, 0, code::SASL_MECHANISMS, vec![Value::symbols(&["PLAIN", "ANONYMOUS"])]);
             self.phase = Phase::Login;
@@ -79,6 +84,12 @@ impl Endpoint {
         }));
         Ok(())
     }
+}
+
+/// Such a client learns no cause, and may retry for ever.
+pub fn warn_of_skipped_login(queues: &mut Queues) {
+    let text = "refused an AMQP 1.0 client that skipped the login (SASL). Give it a user name: in rhea, the option username.";
+    queues.warn("unsupported protocols", "AMQP 1.0 without SASL", text);
 }
 
 /// RFC 4616. Nobody may act as another user.

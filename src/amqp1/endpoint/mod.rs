@@ -26,6 +26,7 @@ use crate::frame::{self, Frame};
 use crate::limits::{FRAME_BYTES_MIN, UNSENT_BYTES_MAX};
 use crate::performatives::{Attach, Open, State};
 use crate::types::{Value, code};
+pub use handshake::warn_of_skipped_login;
 use session::{Link, Session};
 
 /// A link among those of its connection, from 1. None is used twice.
@@ -45,6 +46,8 @@ pub struct Offer {
 /// What a dialect must do.
 #[derive(Debug, Clone)]
 pub enum Request {
+    /// The client has skipped SASL, and the socket is closed. Call `warn_of_skipped_login`.
+    SkippedLogin,
     /// The user and the password, or none for ANONYMOUS. Call `answer_login` before the next `read`.
     Login(Option<(String, Bytes)>),
     /// Call `open` or `close` before the next `read`.

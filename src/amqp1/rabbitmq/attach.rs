@@ -130,8 +130,8 @@ impl Attaching<'_> {
         })?;
         if Address::is_old(text) {
             let text = format!(
-                "the AMQP 1.0 address '{text:.255}' has the old format, which RabbitMQ 4.3 refuses by default. Use /queues/NAME \
-                 or /exchanges/NAME/KEY."
+                "the AMQP 1.0 address '{text:.255}' has the old format, which RabbitMQ 4.3 refuses by default. Use \
+                 /exchanges/NAME/KEY, or declare the queue first and use /queues/NAME."
             );
             self.queues.warn("deprecated features", "amqp_address_v1", &text);
         }

@@ -234,6 +234,7 @@ impl Connection {
                 *bytes += payload.len();
             }
             match request {
+                Request::SkippedLogin => crate::endpoint::warn_of_skipped_login(queues),
                 Request::Login(login) => self.log_in(login, queues),
                 Request::Open(open) => self.open(open, queues),
                 Request::Close => self.is_closing = true,

@@ -17,11 +17,10 @@ pub fn begin(
 ) -> Result<ConsumerId, Refusal> {
     let mut spec =
         ConsumerSpec { tag: name(attach), no_ack: attach.is_presettled, ..ConsumerSpec::default() };
-    let (mut matcher, mut ignored) = (None, source.filters().entries().len());
+    let (mut matcher, asked) = (None, source.filters().clone());
     // RabbitMQ echoes the filters of other queues too, although it ignores them.
     if is_stream {
         let filters = filters::read(source.filters());
-        ignored = ignored.saturating_sub(filters.in_effect.len());
         source.set_filters(filters.in_effect);
         (spec.arguments, matcher) = (filters.arguments, filters.matcher);
     }
@@ -33,9 +32,18 @@ pub fn begin(
     if let Some(matcher) = matcher {
         queues.set_filter(consumer, matcher);
     }
-    if ignored > 0 {
-        let why = if is_stream { "It is unknown or invalid" } else { "Only streams have filters" };
-        let text = format!("ignored a filter of a consumer of queue '{queue}', as RabbitMQ does. {why}.");
+    // Those in effect have kept their order.
+    let mut in_effect = source.filters().entries().iter().map(|(key, _)| key.as_text()).filter(|_| is_stream);
+    if let Some((key, _)) = asked.entries().iter().find(|(key, _)| in_effect.next() != Some(key.as_text())) {
+        let name = key.as_str().unwrap_or("");
+        let why = match name {
+            _ if !is_stream => "Only streams have filters",
+            "x-stream-offset" => "In AMQP 1.0, use rabbitmq:stream-offset-spec",
+            _ => "It is unknown or invalid",
+        };
+        let text = format!(
+            "ignored the filter '{name:.255}' of a consumer of queue '{queue}', as RabbitMQ does. {why}."
+        );
         queues.warn("queues with ignored filters", queue, &text);
     }
     queues.start(consumer);

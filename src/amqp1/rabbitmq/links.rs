@@ -174,7 +174,7 @@ impl Links {
                 consume::settle(self.session(id), tokens, state.outcome, context.queues);
             }
             Request::Detach { link, .. } => self.end(link, None, context),
-            Request::Login(_) | Request::Open(_) | Request::Close => {}
+            Request::SkippedLogin | Request::Login(_) | Request::Open(_) | Request::Close => {}
         }
     }
 

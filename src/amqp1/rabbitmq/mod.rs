@@ -15,3 +15,4 @@ mod refusal;
 mod tests;
 
 pub use connection::Connection;
+pub use convert::text::urn;

@@ -11,11 +11,16 @@ use serde_json::{Map, Value as Json, json};
 use tabmq_queues::{Error, Message, MessageId, Properties, Table, Value, amqp1};
 
 use crate::messages::message::check_properties;
+use crate::messages::values;
 use crate::request::json::{DEPTH_MAX, Fields, SHORT_BYTES_MAX, invalid, wrong};
+
+/// The largest body that is also given as JSON.
+const VALUE_BYTES_MAX: usize = 1 << 20;
 
 /// `body_bytes` is the size of the whole body, of which the first `shown` bytes are given.
 ///
-/// `has_sections` says that the reserved header of AMQP 1.0 was left out. `text` has the start and the end of an encoded string.
+/// `has_sections` says that the reserved header of AMQP 1.0 was left out. `text` has the start and the end of an encoded string
+/// or binary. `json` shows any other value, if its body is given whole.
 pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: usize) -> Json {
     let mut properties = message.properties.clone();
     amqp1::drop_sections(&mut properties);
@@ -40,8 +45,13 @@ pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: 
     if amqp1::has_sections(&message.properties) {
         json["has_sections"] = true.into();
     }
-    if let Some(text) = amqp1::string_in(message).filter(|text| text.end <= body_bytes) {
+    if let Some((text, is_binary)) = amqp1::bytes_in(message).filter(|(text, _)| text.end <= body_bytes) {
         json["text"] = Json::Array(vec![text.start.into(), text.end.into()]);
+        json["is_binary"] = is_binary.into();
+    } else if message.body.len() == body_bytes
+        && let Some(value) = values::json_of(message, shown.min(VALUE_BYTES_MAX))
+    {
+        json["json"] = value.into();
     }
     json
 }

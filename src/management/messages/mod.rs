@@ -5,3 +5,4 @@ pub mod exact;
 pub mod inspect;
 pub mod message;
 pub mod transfer;
+pub mod values;

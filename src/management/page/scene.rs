@@ -19,6 +19,8 @@ const MESSAGES: u64 = 12;
 const MESSAGES_MAX: u64 = 1000;
 /// How much of a body is shown, in bytes.
 const TEXT_BYTES_MAX: usize = 100;
+/// The largest map or list that is decoded for each frame.
+const VALUE_BYTES_MAX: usize = 1024;
 
 /// It shows messages and connections of all users, so it is for administrators.
 pub(crate) fn get(call: &Call, vhost: &str) -> Reply<Json> {
@@ -140,7 +142,8 @@ pub(crate) fn connections(queues: &Queues, vhost: &str) -> Json {
 pub(crate) fn message_json(queues: &Queues, view: EntryView) -> Json {
     let message = queues.message_in_memory(view.id);
     let text = message.map(|message| {
-        let body = tabmq_queues::amqp1::shown_body(message);
+        let json = crate::messages::values::json_of(message, VALUE_BYTES_MAX);
+        let body = json.as_ref().map_or(tabmq_queues::amqp1::shown_body(message), String::as_bytes);
         let start = body.get(..TEXT_BYTES_MAX).unwrap_or(body);
         // The cut can fall within a character.
         String::from_utf8_lossy(start).trim_end_matches('\u{fffd}').to_owned()

@@ -1,12 +1,16 @@
 // The bare message of AMQP 1.0 stays whole in the queue server, and other protocols can neither see nor forge what keeps it.
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { test } from 'node:test'
+import rhea from 'rhea'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { shownBody, stringValue } from '../../../www/js/views/messages/queues/exact.js'
 import { Peer } from '../../clients/amqp1/peer.mjs'
 import { described, encode, encodeMessage, showMessage, symbol, types, ulong } from '../../clients/amqp1/values.mjs'
 import { defer, open, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
+import { run } from '../node/run-tool.mjs'
+import { warningsOf } from '../options/tools.mjs'
 import { ONE_BROKER, channelOf, counts, get } from './tools.mjs'
 
 const RESERVED = 'x-tabmq-amqp-1.0'
@@ -24,7 +28,12 @@ const HEAD = encodeMessage({ header: { durable: true }, annotations: { 'x-own': 
 async function start(t) {
   const cluster = await open(t, ONE_BROKER)
   const queues = await openQueues(cluster)
-  const { amqpUrl = '', stompUrl = '' } = await cluster.listen({ amqpPort: 0, stompPort: 0, stompDialect: 'rabbitmq' })
+  const ports = { amqpPort: 0, stompPort: 0, activemqAmqpPort: 0 }
+  const {
+    amqpUrl = '',
+    stompUrl = '',
+    activemqAmqpUrl = '',
+  } = await cluster.listen({ ...ports, stompDialect: 'rabbitmq' })
   /** @param {string} method @param {string} path @param {object} [body] */
   async function api(method, path, body = undefined) {
     const response = await queues.api(method, `/api/${path}`, body)
@@ -38,7 +47,7 @@ async function start(t) {
     await peer.open({ container: 'test' })
     return peer
   }
-  return { cluster, queues, stompUrl, api, connect }
+  return { cluster, queues, amqpUrl, activemqAmqpUrl, stompUrl, api, connect }
 }
 
 test('a bare message arrives byte for byte, and no other protocol sees or forges its header', async (t) => {
@@ -118,4 +127,50 @@ test('a bare message arrives byte for byte, and no other protocol sees or forges
     received.map(({ bytes }) => showMessage(bytes, ['properties', 'data', 'value'])),
     ['data:b"real"', 'value:"edited"'],
   )
+})
+
+test("rhea's defaults get hints, and their bodies are readable", async (t) => {
+  const warnings = warningsOf(t)
+  const { amqpUrl, activemqAmqpUrl, api } = await start(t)
+  const warns = (pattern) => until(`a warning: ${pattern}`, () => warnings.some((text) => pattern.test(text)))
+  function connect(url, login = {}) {
+    const connection = rhea.connect({ host: '127.0.0.1', port: Number(new URL(url).port), reconnect: false, ...login })
+    defer(t, () => connection.close())
+    return connection.on('disconnected', () => {}).on('protocol_error', () => {})
+  }
+  // A cluster gives this warning once.
+  for (const url of [amqpUrl, (await start(t)).activemqAmqpUrl]) {
+    warnings.length = 0
+    connect(url)
+    await warns(/skipped the login.*username/)
+  }
+
+  const [rabbitmq, activemq] = [amqpUrl, activemqAmqpUrl].map((url) =>
+    connect(url, { username: 'guest', password: 'guest' }),
+  )
+  const bodies = ['keep me', { z: 'chair', a: [2.5, null, true] }, [1, 'two'], Buffer.from('buf'), 42]
+  for (const [queue, connection] of Object.entries({ bare: rabbitmq, '/queues/odd': activemq })) {
+    const sender = connection.open_sender(queue)
+    await once(sender, 'sendable')
+    for (const body of bodies) {
+      sender.send({ body })
+      await once(sender, 'accepted')
+    }
+    const path = `tabmq/queues/%2F/${encodeURIComponent(queue)}`
+    const { ready } = await api('GET', `${path}/ids`)
+    const ids = ready.flatMap((length, at) => (at % 2 ? Array.from({ length }, (_, n) => ready[at - 1] + n) : []))
+    const { messages } = await api('POST', `${path}/read`, { ids })
+    assert.deepEqual(
+      messages.map((content) => String(Buffer.from(shownBody(content).bytes))),
+      ['keep me', '{"z":"chair","a":[2.5,null,true]}', '[1,"two"]', 'buf', '42'],
+    )
+  }
+  await warns(/'bare' has the old format.*declare the queue/)
+  await warns(/'\/queues\/odd' has RabbitMQ's form/)
+  assert.equal((await run(`queues --url ${amqpUrl} --read bare --max-messages 1`)).out, 'keep me\n')
+
+  await api('PUT', 'queues/%2F/log', { durable: true, arguments: { 'x-queue-type': 'stream' } })
+  const filter = { 'rabbitmq:stream-filter': 'a', 'x-stream-offset': 'first', 'rabbitmq:stream-match-unfiltered': true }
+  rabbitmq.open_receiver({ source: { address: '/queues/log', filter } })
+  await warns(/the filter 'x-stream-offset' .* use rabbitmq:stream-offset-spec/)
 })

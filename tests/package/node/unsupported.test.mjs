@@ -25,5 +25,5 @@ test("ACL requests get SECURITY_DISABLED, and a client of AMQP 1.0 on OpenWire's
   assert.match(answer.toString('hex'), /^000000000003(0036.+0100)\1(00)$/)
 
   socketTo(at['jms OpenWire']).resume().write('AMQP\x03\x01\0\0')
-  await until('the flag is named', () => /speaks AMQP 1.0 .* with --activemq-amqp-port/.test(printed.err))
+  await until('the flag is named', () => /speaks AMQP 1.0 .* with --activemq-amqp-port.* --amqp-port/.test(printed.err))
 })

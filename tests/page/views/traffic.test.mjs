@@ -280,7 +280,7 @@ test('the list has the newest messages after a flood, and a history says where t
   await says(page, '[data-history]', /shop published it.*The queue server stopped.*to cook/)
 })
 
-test('rhea apps of both dialects are in Traffic and on the map, and their texts can be resent', async (t) => {
+test('rhea apps of both dialects are in Traffic and on the map, and their bodies can be resent', async (t) => {
   const { cluster, addresses, openPage } = await start(t)
   const queues = await openQueues(cluster)
   await queues.api('PUT', '/api/queues/%2F/orders', { durable: true })
@@ -307,7 +307,8 @@ test('rhea apps of both dialects are in Traffic and on the map, and their texts 
     defer(t, () => connection.close())
     const received = []
     connection.open_receiver(address).on('message', ({ message }) => received.push(message.body))
-    connection.open_sender(address).once('sendable', ({ sender }) => sender.send({ durable: true, body: broker }))
+    const sender = connection.open_sender(address)
+    sender.once('sendable', () => sender.send({ durable: true, body: broker }))
 
     await goTo(page, `traffic/${broker}`)
     await becomes(() => clientsOf(page), rows)
@@ -316,6 +317,19 @@ test('rhea apps of both dialects are in Traffic and on the map, and their texts 
     await page.click('[data-do=resend]')
     await submit(page, { value: 'a lamp' })
     await becomes(() => received, [broker, 'a lamp'])
+
+    const order = { item: `chair of ${broker}`, n: 2 }
+    sender.send({ body: order })
+    await messageOf(page, JSON.stringify(order)).click()
+    await says(page, '[data-part=value] pre', /"item": "chair of \w+",\s+"n": 2/)
+    assert.doesNotMatch(await page.innerText('main'), /schema/i)
+    await picture(page, `traffic-value-${broker}.png`)
+    for (const edits of [{}, { value: 'a desk' }]) {
+      await page.click('[data-do=resend]')
+      await says(page, 'dialog', /If you edit it, the copy has a text/)
+      await submit(page, edits)
+    }
+    await becomes(() => received.slice(2), [order, order, 'a desk'])
     await page.click('[data-clients] a[href^="#/map"]')
     await says(page, 'tabmq-map', onMap)
   }

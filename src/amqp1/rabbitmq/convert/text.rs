@@ -23,7 +23,8 @@ pub fn percent_decoded(mut text: &[u8]) -> Option<Vec<u8>> {
     Some(name)
 }
 
-pub(super) fn urn(uuid: &[u8; 16]) -> String {
+/// A UUID as a URN.
+pub fn urn(uuid: &[u8; 16]) -> String {
     let mut text = String::from(URN);
     for (at, byte) in uuid.iter().enumerate() {
         text.extend(matches!(at, 4 | 6 | 8 | 10).then_some('-'));

@@ -129,6 +129,8 @@ export default {
   'messages.asPublished': 'This dead letter is shown as it was first published, without its x-death headers.',
   'messages.losesSections':
     'This message came over AMQP 1.0. Its copy lacks the fields that are not shown here, such as subject and to.',
+  'messages.valueAsText': 'The body is only shown as JSON. If you edit it, the copy has a text instead.',
+  'messages.valueAsBytes': 'JMS has no form for this body. The copy has its encoded bytes, or a text if you edit it.',
   'messages.send': 'Send',
   'messages.as.text': 'Text',
   'messages.as.hex': 'Hex',

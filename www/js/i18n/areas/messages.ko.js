@@ -116,6 +116,9 @@ export default {
   'messages.asPublished': '이 데드 레터는 x-death 헤더 없이 처음 발행된 모습으로 표시됩니다.',
   'messages.losesSections':
     'AMQP 1.0으로 받은 메시지입니다. subject, to처럼 여기에 표시되지 않는 필드는 복사본에 포함되지 않습니다.',
+  'messages.valueAsText': '본문은 JSON으로 표시될 뿐입니다. 수정하면 복사본의 본문은 텍스트가 됩니다.',
+  'messages.valueAsBytes':
+    'JMS에는 이 본문에 맞는 형식이 없습니다. 복사본의 본문은 인코딩된 바이트가 되고, 수정하면 텍스트가 됩니다.',
   'messages.send': '보내기',
   'messages.as.text': '텍스트',
   'messages.as.hex': '16진수',

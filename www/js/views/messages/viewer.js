@@ -147,7 +147,7 @@ class Viewer extends View {
 
   /** Undefined for text and numbers without a schema. @param {Part} part */
   #decoding({ bytes: data, stored, size = 0 }) {
-    if (!data || !stored) return undefined
+    if (!data || !stored || stored.hasNoSchema) return undefined
     if (!mayBeEncoded(stored) && (forms(data, size > data.length)[0] !== 'hex' || asInteger(data))) return undefined
     const { version } = schemas
     if (this.#decodings.get(data)?.version !== version) {

@@ -11,8 +11,8 @@ await addTexts('schemas')
 /**
  * @typedef {import('../../state/schemas.js').Scope} Scope
  * @typedef {import('../messages/filter.js').Row} Row
- * @typedef {{ bytes: Uint8Array | null, scopes: Scope[], header?: Uint8Array, size?: number, compression?: string }} Stored
- *   a key or a value. `header` names its schema. `size`: of the whole, if `bytes` are only its beginning
+ * @typedef {{ bytes: Uint8Array | null, scopes: Scope[], header?: Uint8Array, size?: number, compression?: string,
+ *   hasNoSchema?: boolean }} Stored a key or a value. `header` names its schema. `size`: of the whole, if `bytes` are only its beginning
  * @typedef {{ key?: Decoded, value?: Decoded }} DecodedParts
  * @typedef {object} Decoded
  * @property {'decoded' | 'misfit' | 'unknown' | 'unavailable' | 'cut' | 'plain'} state `unknown`: the registry lacks its
@@ -72,7 +72,8 @@ function mayHaveId(stored) {
 }
 
 /** False if there is no reason to load the codec. @param {Stored} stored */
-export const mayBeEncoded = (stored) => stored.bytes !== null && (mayHaveId(stored) || Boolean(fileOf(stored.scopes)))
+export const mayBeEncoded = (stored) =>
+  stored.bytes !== null && !stored.hasNoSchema && (mayHaveId(stored) || Boolean(fileOf(stored.scopes)))
 
 /** Undefined if there is no such schema. @param {import('../../../sdk/registry/types.js').SchemaRef} ref @param {Stored} stored */
 async function lookUp(ref, stored) {

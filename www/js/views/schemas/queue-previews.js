@@ -1,7 +1,7 @@
 // Decodes the bodies of queued messages, of which lists and pictures have only the beginning.
 import { traffic } from '../../queues/traffic.js'
 import { readOne } from '../messages/queues/api.js'
-import { compressionIn, isCut, shownBody } from '../messages/queues/exact.js'
+import { compressionIn, isCut, isValue, shownBody } from '../messages/queues/exact.js'
 import { previewing } from './previews.js'
 
 /**
@@ -20,6 +20,7 @@ export const queuesOf = (message, shown) =>
 export const storedBody = ({ vhost, queues }, content) => ({
   ...shownBody(content),
   compression: compressionIn(content),
+  hasNoSchema: isValue(content),
   scopes: queues.map((name) => ({ part: 'body', name, vhost })),
 })
 

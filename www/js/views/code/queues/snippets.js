@@ -223,11 +223,8 @@ await channel.basicConsume(
 // and a receiver gets as many as it gives credit for.
 import rhea from 'rhea'
 
-const via = rhea.websocket_connect(WebSocket)
-const url = 'ws://localhost:15670'
 const connection = rhea.connect({
-  // In Node, give host and port instead.
-  connection_details: via(url, ['amqp']),
+  host: 'localhost',
   hostname: 'vhost:code',
   username: 'guest',
   password: 'guest'

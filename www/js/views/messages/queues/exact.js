@@ -14,7 +14,9 @@ import { ENCODING_HEADER, compressionNamed } from '../compressed.js'
  * @property {string} payload base64; only the beginning, if it has fewer than `payload_bytes`
  * @property {number} payload_bytes
  * @property {boolean} [has_sections] it came over AMQP 1.0, and this is its form for 0-9-1
- * @property {[start: number, end: number]} [text] its place in a body that is a string value of AMQP 1.0
+ * @property {[start: number, end: number]} [text] its place in a body that is a string or binary value of AMQP 1.0
+ * @property {boolean} [is_binary] that value is a binary
+ * @property {string} [json] a whole body that is any other value of AMQP 1.0, or a map or a stream of JMS
  * @typedef {Content & { id: number, state: 'ready' | 'pending' | 'unacked', delivered_before: boolean,
  *   expires_at: number | null }} Queued
  */
@@ -61,22 +63,28 @@ export function bodyOf(content) {
   return body
 }
 
-/** @type {WeakMap<Content, { bytes: Uint8Array, size: number }>} */
+/** @type {WeakMap<Content, Uint8Array>} */
 const texts = new WeakMap()
 
-/** The body as it is shown, and its whole size. A string value of AMQP 1.0 loses its encoding. @param {Content} content */
+/** The body as it is shown, and its whole size. A value loses its encoding. @param {Content} content */
 export function shownBody(content) {
-  if (!content.text) return { bytes: bodyOf(content), size: content.payload_bytes }
-  const [start, end] = content.text
-  const text = texts.get(content) ?? { bytes: bodyOf(content).subarray(start, end), size: end - start }
-  texts.set(content, text)
-  return text
+  const { json, text } = content
+  if (!json && !text) return { bytes: bodyOf(content), size: content.payload_bytes }
+  const bytes = texts.get(content) ?? (text ? bodyOf(content).subarray(...text) : new TextEncoder().encode(json))
+  texts.set(content, bytes)
+  return { bytes, size: text ? text[1] - text[0] : bytes.length }
 }
 
-/** A text as a string value of AMQP 1.0. @param {Uint8Array} text */
-export function stringValue(text) {
+/** True if a body has the encoding of AMQP 1.0 or OpenWire, and so no schema. @param {Content} content */
+export const isValue = (content) =>
+  Boolean(content.json) ||
+  content.properties.type === 'amqp-1.0' ||
+  ['map', 'stream'].includes(String(headerOf(content, 'x-jms-body')?.[2]))
+
+/** A text as a string value of AMQP 1.0, or bytes as a binary one. @param {Uint8Array} text */
+export function stringValue(text, isBinary = false) {
   const body = new Uint8Array(8 + text.length)
-  body.set([0x00, 0x53, 0x77, 0xb1])
+  body.set([0x00, 0x53, 0x77, isBinary ? 0xb0 : 0xb1])
   new DataView(body.buffer).setUint32(4, text.length)
   body.set(text, 8)
   return body

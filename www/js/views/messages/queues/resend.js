@@ -6,8 +6,8 @@ import { field, needed, wholeNumber } from '../../../kit/field.js'
 import { Data, resend } from '../resend.js'
 import { storedBody } from '../../schemas/queue-previews.js'
 import { publish } from './api.js'
-import { INTEGERS, TYPES, beforeDeaths, editedText, plain, stringValue, typeName, valueOf } from './exact.js'
-import { destinationOf, diedIn, headerText, isReserved } from './jms.js'
+import { INTEGERS, TYPES, beforeDeaths, bodyOf, editedText, plain, stringValue, typeName, valueOf } from './exact.js'
+import { classOf, destinationOf, diedIn, headerText, isReserved } from './jms.js'
 
 /**
  * @typedef {import('./exact.js').Content} Content
@@ -153,6 +153,7 @@ export async function resendMessage(place, original) {
     fields: (form, headers) =>
       html`${content === shown ? '' : html`<p class="note">${t('messages.asPublished')}</p>`}
         ${content.has_sections ? html`<p class="note">${t('messages.losesSections')}</p>` : ''}
+        ${content.json ? html`<p class="note">${t(classOf(content) === 'BytesMessage' ? 'messages.valueAsBytes' : 'messages.valueAsText')}</p>` : ''}
         <div class="row">${target(form)}</div>
         ${body.view(form, 'textarea')} ${headers}
         <details data-more="properties">
@@ -161,9 +162,14 @@ export async function resendMessage(place, original) {
         </details>`,
     async send(now, own) {
       const bytes = body.bytes(now) ?? new Uint8Array()
-      /** Encoded JSON is a BytesMessage, whatever the original was. @type {Header[]} */
-      const kinds = body.encoder.hasOtherSchema ? [['x-jms-body', 'longstr', 'bytes']] : []
+      const isEdited = bytes !== part.bytes
+      // Encoded JSON is a BytesMessage, whatever the original was.
+      const kind = body.encoder.hasOtherSchema ? 'bytes' : content.json && isEdited && 'text'
+      /** @type {Header[]} */
+      const kinds = kind ? [['x-jms-body', 'longstr', kind]] : []
       const reserved = jms ? [...jmsHeaders(content).filter(([name]) => name !== kinds[0]?.[0]), ...kinds] : []
+      // RabbitMQ's view has the kind among the other headers.
+      if (kind && !jms) own = own.map((one) => (one[0] === 'x-jms-body' ? kinds[0] : one))
       // A message without a body would lose the new one.
       const isBodiless = (/** @type {Header} */ [name, , kind]) =>
         name === 'x-jms-body' && bytes.length > 0 && (kind === 'none' || kind === 'no-text')
@@ -171,14 +177,18 @@ export async function resendMessage(place, original) {
         ...own,
         ...reserved.map((one) => (isBodiless(one) ? /** @type {Header} */ ([one[0], one[1], 'text']) : one)),
       ]
-      const isStringValue = content.text && now.type === values.type && !body.encoder.hasOtherSchema
+      const properties = propertiesOf(now)
+      const isValue = (content.text || content.json) && properties.type === 'amqp-1.0'
+      if (kind === 'text' && properties.content_type === content.properties.content_type) delete properties.content_type
+      const edited = isValue ? stringValue(bytes, content.is_binary || body.encoder.isOn) : bytes
+      const isSame = !isEdited && (!content.text || isValue)
       const { routed } = await publish(vhost, {
         exchange: now.exchange === values.exchange ? content.exchange : now.exchange,
         routing_key: now.key === values.key ? content.routing_key : now.key,
         ...(jms && { destination: `${now.kind}://${now.name}` }),
-        properties: propertiesOf(now),
+        properties,
         headers: headers.length || content.headers ? headers : null,
-        payload: toBase64(isStringValue ? stringValue(bytes) : bytes),
+        payload: toBase64(isSame ? bodyOf(content) : edited),
       })
       if (jms) return { text: t('messages.resentTo', { destination: `${now.kind}://${now.name}` }) }
       return { text: t(routed ? 'messages.resent' : 'messages.resentUnroutable'), isBad: !routed }

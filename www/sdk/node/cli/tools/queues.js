@@ -111,6 +111,13 @@ function sender(queue, values, properties) {
   }
 }
 
+/** The text of a body that is only a string value of AMQP 1.0, and else the body. @param {Buffer} body */
+function textIn(body) {
+  const width = { '005377a1': 1, '005377b1': 4 }[body.toString('hex', 0, 4)]
+  const text = body.subarray(4 + (width ?? 0))
+  return width && body.length >= 4 + width && body.readUIntBE(4, width) === text.length ? text : body
+}
+
 /**
  * It asks for one message at a time. A consumer would get more than it prints, and use up their delivery limits.
  * @param {string} queue @param {Values} values @param {Properties} properties @returns {Promise<Work>}
@@ -120,7 +127,7 @@ async function reader(queue, values, properties) {
   const decode = await decoderOf('value', values, properties)
   /** @param {import('amqplib').GetMessage} message */
   async function lineOf({ content, fields: { exchange, routingKey, redelivered }, properties }) {
-    const value = await decode(content)
+    const value = await decode(properties.type === 'amqp-1.0' && !values.json ? textIn(content) : content)
     if (value.error) warn(`a message can't be decoded: ${value.error}`)
     if (!values.json) return Buffer.concat([shownOf(value) ?? Buffer.alloc(0), Buffer.from('\n')])
     const others = JSON.stringify({ exchange, routingKey, redelivered, properties }).slice(1, -1)
