@@ -16,8 +16,9 @@ const VALUE: [&[u8]; 3] = [b"\0\x53\x77", b"\0\x80\0\0\0\0\0\0\0\x77", b"\0\xa3\
 /// The name that a client has given its connection, or else its container id, unless a library has generated that as a UUID.
 pub fn given_name(client: &Client) -> Option<&str> {
     let text = |name| client.properties.get(name).and_then(Value::as_str);
-    let is_chosen = |id: &&str| !id.is_empty() && id.bytes().filter(u8::is_ascii_hexdigit).count() < 32;
-    text("connection_name").or_else(|| text("container_id").filter(is_chosen))
+    let is_uuid =
+        |id: &str| id.len() >= 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
+    text("connection_name").or_else(|| text("container_id").filter(|id| !id.is_empty() && !is_uuid(id)))
 }
 
 /// True if these properties have the reserved header.

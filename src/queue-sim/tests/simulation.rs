@@ -80,11 +80,13 @@ fn the_first_seeds_keep_all_invariants() {
 
 #[test]
 fn a_seed_gives_the_same_run_each_time() {
-    let plan = Plan::draw(7);
-    let [first, second] = [(); 2].map(|()| run_and_trace(&plan, true));
-    assert!(first.trace.len() > 100);
-    assert_eq!((first.digest, first.trace), (second.digest, second.trace));
-    assert_eq!(run(&plan).digest, first.digest, "the trace does not change the run");
+    // The second has clients of AMQP 1.0.
+    for plan in [7, 8].map(Plan::draw) {
+        let [first, second] = [(); 2].map(|()| run_and_trace(&plan, true));
+        assert!(first.trace.len() > 100);
+        assert_eq!((first.digest, first.trace), (second.digest, second.trace));
+        assert_eq!(run(&plan).digest, first.digest, "the trace does not change the run");
+    }
 }
 
 #[test]

@@ -223,12 +223,13 @@ test('each snippet for RabbitMQ and for ActiveMQ runs, and does what its name sa
   await switchTo(pages[0], 'rabbitmq')
   await switchTo(pages[1], 'activemq')
   const amqp = runAll(pages[0], {
+    // First, so that its connection has to create the virtual host.
+    amqpRhea: /accepted a chair.*received a lamp.*received a chair/,
     amqpWork: /(?=.*8 tasks are confirmed).*task 8/,
     amqpTopics: /no route for login.ok.*errors <- payment.error.*errors <- login.error.*payments <- payment.card.ok/,
     amqpRetry: /attempt 2 fails.*attempt 3 succeeds/,
     amqpRpc: /12 squared is 144/,
     amqpStream: /offset 0 one.*offset 2 three/,
-    amqpRhea: /accepted a chair.*received a lamp.*received a chair/,
   })
   const stomp = runAll(pages[1], {
     stompWork: /(?=.*fast finished)(?=.*slow finished).*job 8/,
