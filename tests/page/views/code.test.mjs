@@ -207,7 +207,7 @@ test("a shared program waits for Run, and leaves the visitor's code alone", asyn
 /** Runs each snippet of the chosen broker. @param {import('playwright-core').Page} page @param {Record<string, RegExp>} outputs */
 async function runAll(page, outputs) {
   const offered = () => page.$$eval('[name=snippet] option', (all) => all.map((one) => one.getAttribute('value')))
-  await becomes(offered, Object.keys(outputs))
+  await becomes(async () => (await offered()).sort(), Object.keys(outputs).sort())
   for (const [id, words] of Object.entries(outputs)) {
     await page.selectOption('[name=snippet]', id)
     await page.click('[data-do=run]')
