@@ -1,6 +1,7 @@
 //! What a link of AMQP 1.0 needs beyond the calls of a channel. The calls are in `calls/links.rs`.
 
 use std::fmt;
+use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 use tabmq_base::time::Instant;
@@ -11,7 +12,7 @@ use crate::{ConsumerId, DeliveryId, Message, ReaderId, SessionId, Table};
 pub const FAILURES: &str = "x-tabmq-failures";
 
 /// Which messages a stream's consumer wants.
-pub trait MessageFilter: Send + Sync {
+pub trait MessageFilter: Send + Sync + RefUnwindSafe {
     /// `now` is a date. Adds its work to `steps`.
     fn matches(&self, message: &Message, now: Instant, steps: &mut u64) -> bool;
 }
