@@ -352,22 +352,23 @@ test('--listener opens several listeners', async (t) => {
 })
 
 test("ActiveMQ's port for AMQP 1.0 opens only if it is free", async (t) => {
-  const [first, taken] = [await freePorts(4), await takenPort(t)]
-  const [openwire, rabbit, free] = [first + 1, first + 2, first + 3]
+  const [first, taken] = [await freePorts(5), await takenPort(t)]
+  const [openwire, rabbit, free, moved] = [first + 1, first + 2, first + 3, first + 4]
   const services = {
     k: kafka({}, { ports: [`${first}:9092`] }),
     jms: {
       image: 'apache/activemq-classic',
-      ports: [`${openwire}:61616`, ...[rabbit, taken, free].map((port) => `${port}:5672`)],
+      ports: [`${openwire}:61616`, ...[rabbit, taken, moved, free].map((port) => `${port}:5672`)],
     },
     mq: { image: 'rabbitmq', ports: [`${rabbit}:5672`] },
   }
-  const { lines, printed } = await up(t, '--config-file', folderWith(t, { 'compose.yml': { services } }))
+  const folder = folderWith(t, { 'compose.yml': { services } })
+  const { lines, printed } = await up(t, '--config-file', folder, '--port', String(moved))
   for (const line of [
     `the queue server is at amqp://127.0.0.1:${rabbit}`,
     `OpenWire is at tcp://127.0.0.1:${openwire}`,
     `ActiveMQ's AMQP 1.0 is at amqp://127.0.0.1:${free}`,
-    `skipped ports ${rabbit}, ${taken} of jms: it is not free; --activemq-amqp-port opens another one for AMQP 1.0`,
+    `skipped ports ${rabbit}, ${taken}, ${moved} of jms: it is not free; --activemq-amqp-port opens another one for AMQP 1.0`,
   ])
     assert.ok(lines.includes(line), `${line}\n${printed.out}${printed.err}`)
 })

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
 import { JOURNAL_TOPIC, NAMES_IN_FILES, QUEUE_LINK, isOfStorage, placeAt } from '../../base/index.js'
 import { controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
+import { BROKERS_MAX } from '../config/plan.js'
 import { FROM_COMMAND } from '../ports/kafka/index.js'
 import { serveUi } from '../ui.js'
 import { Refusal, flagOf, number, portOf, printable, queuePortsOf, read, refuse, wrong } from './arguments.js'
@@ -67,9 +68,13 @@ const queuePorts = queuePortsOf(values, describes(wholePlan, 'stomp', 'stompWs')
 const controlPort = 'control-port' in values ? portOf(String(values['control-port']), 'control-port') : null
 const registryPort = 'registry-port' in values ? portOf(String(values['registry-port']), 'registry-port') : undefined
 const needsAmqpPort = values.definitions !== undefined || journal !== undefined
+const firstKafkaPorts = listeners?.map((listener) => listener.port) ?? (port === undefined ? [] : [Number(port)])
+const kafkaPorts = firstKafkaPorts.flatMap((first) =>
+  Array.from({ length: Math.min(wholePlan?.count ?? 1, BROKERS_MAX) }, (_, at) => first + at),
+)
 const plan = await withFreeAmqpPorts(await withoutRunningServices(wholePlan, queuePorts, binding), queuePorts, {
   ...binding,
-  otherPorts: [controlPort, registryPort, needsAmqpPort ? AMQP_PORT : undefined],
+  otherPorts: [...kafkaPorts, controlPort, registryPort, needsAmqpPort ? AMQP_PORT : undefined],
 })
 
 const snapshot = load === undefined ? null : await snapshotToLoad(load, 'data-dir' in values)
