@@ -58,7 +58,8 @@ impl Amqp1Client {
         };
         client.send(code::SASL_INIT, vec![Value::symbol("ANONYMOUS")]);
         client.unsent.extend(frame::HEADER);
-        client.send(code::OPEN, vec![Value::string("sim"), Value::Null, Value::Uint(frame_bytes_max)]);
+        // ActiveMQ allows only one connection with each other container id.
+        client.send(code::OPEN, vec![Value::string(""), Value::Null, Value::Uint(frame_bytes_max)]);
         let numbers = [FIRST_COUNT, window, u32::MAX].map(Value::Uint);
         client.send(code::BEGIN, [&[Value::Null][..], &numbers].concat());
         client

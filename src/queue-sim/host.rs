@@ -10,7 +10,7 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::CallId;
 use tabmq_management::{Request, Response};
 use tabmq_queue_server::{
-    Input, Options, Output, ProtocolKind, Server, Sharing, SocketId, State, WINDOW_BYTES,
+    Input, Options, Output, Peer, ProtocolKind, Server, Sharing, SocketId, State, WINDOW_BYTES,
 };
 use tabmq_queues::{Event, Queues};
 use tabmq_sim::{HasWallClock, ToClient, World};
@@ -48,7 +48,7 @@ struct Socket {
     /// `None` when the server's end is closed.
     server: Option<ServerId>,
     /// `None` once the server has accepted it.
-    unaccepted: Option<ProtocolKind>,
+    unaccepted: Option<Peer>,
     is_client_gone: bool,
     /// What has arrived at the server's end, and waits for room in the window.
     arrived: VecDeque<Option<Bytes>>,
@@ -208,12 +208,14 @@ impl Host {
 
     /// As `connect`, for any protocol.
     pub fn connect_to(&mut self, now: Instant, protocol: ProtocolKind) -> SocketId {
+        self.connect_as(now, protocol.into())
+    }
+
+    pub(crate) fn connect_as(&mut self, now: Instant, peer: Peer) -> SocketId {
         self.next_socket += 1;
         let id = SocketId(self.next_socket);
-        self.sockets.insert(
-            id,
-            Socket { server: Some(self.target), unaccepted: Some(protocol), ..Socket::default() },
-        );
+        self.sockets
+            .insert(id, Socket { server: Some(self.target), unaccepted: Some(peer), ..Socket::default() });
         match self.processes.contains_key(&self.target) {
             true => self.carry(now, id, Transit::Up(Some(Bytes::new()))),
             false => self.close_at_server(now, id),
@@ -366,9 +368,9 @@ impl Host {
         let Some(process) = socket.server.and_then(|server| self.processes.get_mut(&server)) else { return };
         assert!(count <= socket.unread, "the server has read more of {id:?} than it got");
         socket.unread -= count;
-        if let Some(protocol) = socket.unaccepted.take() {
-            let (port, own) = (50_000 + id.0 % 15_000, [5672, 61613, 61616][protocol as usize]);
-            process.push(Input::Accepted(id, format!("127.0.0.1:{port} -> 127.0.0.1:{own}"), protocol));
+        if let Some(peer) = socket.unaccepted.take() {
+            let (port, own) = (50_000 + id.0 % 15_000, [5672, 61613, 61616][peer.kind as usize]);
+            process.accept(id, format!("127.0.0.1:{port} -> 127.0.0.1:{own}"), peer);
         }
         while socket.unread < WINDOW_BYTES
             && let Some(arrived) = socket.arrived.pop_front()

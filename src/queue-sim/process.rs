@@ -4,7 +4,7 @@ use std::convert::Infallible;
 
 use tabmq_base::time::{Instant, Skew, Skewed};
 use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
-use tabmq_queue_server::{Input, Output, Server, State};
+use tabmq_queue_server::{Input, Output, Peer, Server, SocketId, State};
 use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
 
 /// A server as a client: one call has all inputs of a turn, and what is not for a broker is an event. The flag is
@@ -12,10 +12,17 @@ use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
 #[derive(Clone)]
 struct AsClient(Server, bool);
 
+/// `Input::Accepted` can't name a dialect.
+#[derive(Clone)]
+enum Arrival {
+    Input(Input),
+    Socket(SocketId, String, Peer),
+}
+
 /// The inputs of a turn.
 #[derive(Clone)]
 struct Turn {
-    inputs: Vec<Input>,
+    inputs: Vec<Arrival>,
     /// True if a sharing server that asks is declined.
     declines: bool,
 }
@@ -29,7 +36,12 @@ impl Client for AsClient {
         match input {
             ClientInput::Call(_, turn) => {
                 self.1 = turn.declines;
-                turn.inputs.into_iter().for_each(|input| self.0.take(now, input));
+                for arrival in turn.inputs {
+                    match arrival {
+                        Arrival::Input(input) => self.0.take(now, input),
+                        Arrival::Socket(id, name, peer) => self.0.accept(now, id, name, peer),
+                    }
+                }
             }
             other => self.0.take(now, from_broker(other)),
         }
@@ -79,7 +91,7 @@ fn from_broker(input: ClientInput<Turn>) -> Input {
 pub(crate) struct Process {
     wired: Wired<AsClient>,
     /// For the next turn.
-    inputs: Vec<Input>,
+    inputs: Vec<Arrival>,
     wake_at: Option<Instant>,
     pub(crate) state: State,
     pub(crate) is_paused: bool,
@@ -104,7 +116,11 @@ impl Process {
     }
 
     pub(crate) fn push(&mut self, input: Input) {
-        self.inputs.push(input);
+        self.inputs.push(Arrival::Input(input));
+    }
+
+    pub(crate) fn accept(&mut self, id: SocketId, name: String, peer: Peer) {
+        self.inputs.push(Arrival::Socket(id, name, peer));
     }
 
     /// Keeps what has arrived from a broker for the next turn. Returns false if it is for another client.
@@ -125,7 +141,7 @@ impl Process {
             return outputs;
         }
         if self.wake_at.is_some_and(|at| at <= world.now()) {
-            self.inputs.push(Input::Kafka(ClientInput::Tick));
+            self.push(Input::Kafka(ClientInput::Tick));
         }
         let inputs = ClientInput::Call(
             CallId(0),

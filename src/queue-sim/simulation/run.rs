@@ -118,7 +118,7 @@ impl<'a> Run<'a> {
             admin: kafka::admin(&world),
             intruder: Intruder::new(&world, plan.seed()),
             workload: Workload::new(plan, &world, is_traced),
-            jms: jms::Workload::new(plan.seed(), plan.body_bytes),
+            jms: jms::Workload::new(plan),
             amqp1: amqp1::Workload::new(plan),
             servers: Servers::default(),
             schedule: Schedule::new(Vec::new(), world.now()),

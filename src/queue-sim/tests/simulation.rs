@@ -47,9 +47,11 @@ fn the_first_seeds_keep_all_invariants() {
     }
     for situation in [
         "AMQP 1.0: a session's window closed",
+        "AMQP 1.0: accepted in ActiveMQ's dialect",
         "AMQP 1.0: an outcome for a sender",
         "AMQP 1.0: credit echoed",
         "AMQP 1.0: delivered byte for byte",
+        "AMQP 1.0: delivered in ActiveMQ's dialect",
         "AMQP 1.0: detached",
         "AMQP 1.0: drained",
         "STOMP: a transaction's result",

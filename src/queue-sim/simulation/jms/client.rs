@@ -4,11 +4,12 @@ use std::collections::VecDeque;
 
 use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_queue_server::{ProtocolKind, SocketId};
+use tabmq_queue_server::{Peer, ProtocolKind, SocketId};
 use tabmq_stomp::frame::Frame;
 
 use super::layout::{ENDING_GROUP, Place, Reader};
 use super::ledger::{Holder, Key, Ledger, Sent, violation};
+use super::wire::{Translator, Wire};
 use crate::simulation::invariants::Judge;
 use crate::simulation::layout::{one_in, pick};
 use crate::simulation::ledger::Number;
@@ -39,7 +40,7 @@ struct Awaited {
 struct Link {
     socket: SocketId,
     server: ServerId,
-    stomp: StompClient,
+    wire: Wire,
     is_connected: bool,
     awaited: VecDeque<Awaited>,
     /// Each with its header `ack`.
@@ -49,6 +50,7 @@ struct Link {
 pub(super) struct Client {
     /// `None` for a producer.
     reader: Option<&'static Reader>,
+    speaks_amqp1: bool,
     prefetch: usize,
     pause_max_ms: u64,
     body_bytes: u64,
@@ -59,10 +61,16 @@ pub(super) struct Client {
 }
 
 impl Client {
-    pub(super) fn new(reader: Option<&'static Reader>, body_bytes: u64, rng: &mut Rng) -> Self {
+    pub(super) fn new(
+        reader: Option<&'static Reader>,
+        speaks_amqp1: bool,
+        body_bytes: u64,
+        rng: &mut Rng,
+    ) -> Self {
         let (prefetch, pause_max_ms) = (pick(rng, &[1, 3, 20]), pick(rng, &[200, 500, 1500]));
         Self {
             reader,
+            speaks_amqp1,
             prefetch,
             pause_max_ms,
             body_bytes,
@@ -118,12 +126,18 @@ impl Client {
     }
 
     fn dial(&mut self, context: &mut Context<'_>) {
-        let socket = context.host.connect_to(context.judge.ledger.now, ProtocolKind::Stomp);
-        let client_id =
-            self.reader.filter(|it| it.place.is_subscription()).map(|it| format!("{:?}", it.place));
-        let stomp = StompClient::connecting(client_id.as_deref().map(|id| ("client-id", id)).as_slice());
+        let mut peer = Peer::from(ProtocolKind::Stomp);
+        let wire = if self.speaks_amqp1 {
+            // Like the STOMP clients, it sends no heartbeats.
+            (peer.kind, peer.has_activemq_dialect, peer.is_in_process) = (ProtocolKind::Amqp, true, true);
+            Wire::Amqp1(Box::new(Translator::new(self.reader.is_none())))
+        } else {
+            let id = self.reader.filter(|it| it.place.is_subscription()).map(|it| format!("{:?}", it.place));
+            Wire::Stomp(StompClient::connecting(id.as_deref().map(|id| ("client-id", id)).as_slice()))
+        };
+        let socket = context.host.connect_as(context.judge.ledger.now, peer);
         let (server, awaited, held) = (context.host.newest(), VecDeque::new(), VecDeque::new());
-        self.link.insert(Link { socket, server, stomp, is_connected: false, awaited, held }).flush(context);
+        self.link.insert(Link { socket, server, wire, is_connected: false, awaited, held }).flush(context);
     }
 
     fn hang_up(&mut self, context: &mut Context<'_>) {
@@ -140,12 +154,11 @@ impl Client {
         let Some(link) = self.link.as_mut().filter(|link| link.socket == socket) else { return };
         let Some(bytes) = bytes else {
             if link.is_connected {
-                context.judge.closed(link.server, &format_args!("closing STOMP's {socket:?}"));
+                context.judge.closed(link.server, &format_args!("closing JMS's {socket:?}"));
             }
             return self.hang_up(context);
         };
-        link.stomp.receive(bytes);
-        while let Some(frame) = link.stomp.pop() {
+        for frame in link.wire.receive(bytes) {
             match (&frame.command[..], self.reader) {
                 (b"CONNECTED", reader) => {
                     link.is_connected = true;
@@ -167,7 +180,7 @@ impl Client {
 
 impl Link {
     fn flush(&mut self, context: &mut Context<'_>) {
-        if let Some(bytes) = self.stomp.take_bytes() {
+        if let Some(bytes) = self.wire.take_bytes() {
             context.host.send(context.judge.ledger.now, self.socket, bytes);
         }
     }
@@ -178,7 +191,7 @@ impl Link {
         headers.extend([("ack", "client-individual"), ("activemq.prefetchSize", &prefetch)]);
         headers.extend(reader.selector().map(|selector| ("selector", selector)));
         headers.extend(reader.place.is_subscription().then_some(("activemq.subscriptionName", "d")));
-        self.stomp.send("SUBSCRIBE", &headers, &[]);
+        self.wire.send("SUBSCRIBE", &headers, &[]);
         self.awaited.push_back(Awaited::default());
     }
 
@@ -187,6 +200,9 @@ impl Link {
         context
             .judge
             .tell(format_args!("{:?} has a receipt: sent {sent:?}, removed {removed:?}", self.socket));
+        if !self.wire.is_stomp() && !sent.is_empty() {
+            context.judge.reach("AMQP 1.0: accepted in ActiveMQ's dialect");
+        }
         sent.into_iter().for_each(|number| context.ledger.sent[number.0].is_confirmed = true);
         if let Some(entry) = removed.and_then(|key| context.ledger.entries.get_mut(&key)) {
             entry.stored_by.get_or_insert(self.server);
@@ -195,6 +211,9 @@ impl Link {
 
     fn hold(&mut self, reader: &'static Reader, prefetch: usize, frame: &Frame, context: &mut Context<'_>) {
         let holder = Holder { reader, socket: self.socket, server: self.server };
+        if !self.wire.is_stomp() {
+            context.judge.reach("AMQP 1.0: delivered in ActiveMQ's dialect");
+        }
         match context.ledger.deliver(holder, frame, context.judge) {
             Ok(key) if self.held.len() < prefetch => {
                 self.held.push_back((key, frame.text("ack").unwrap_or_default()))
@@ -208,9 +227,10 @@ impl Link {
 
     /// Sends a few messages: alone, or in a transaction.
     fn produce(&mut self, body_bytes: u64, context: &mut Context<'_>) {
-        let transaction = one_in(context.rng, 3).then_some(Number(context.ledger.sent.len()));
+        let has_transaction = self.wire.is_stomp() && one_in(context.rng, 3);
+        let transaction = has_transaction.then_some(Number(context.ledger.sent.len()));
         if transaction.is_some() {
-            self.stomp.send("BEGIN", &[IN_TRANSACTION], &[]);
+            self.wire.send("BEGIN", &[IN_TRANSACTION], &[]);
         }
         let mut numbers = Vec::new();
         for _ in 0..1 + context.rng.below(3) {
@@ -234,7 +254,8 @@ impl Link {
         let (rng, number) = (&mut *context.rng, Number(context.ledger.sent.len()));
         let (is_red, group) =
             (one_in(rng, 2), (place == Place::Grouped).then(|| rng.below(ENDING_GROUP + 1)));
-        let delay_ms = if place == Place::Work && one_in(rng, 5) { 1 + rng.below(1000) } else { 0 };
+        let is_scheduled = self.wire.is_stomp() && place == Place::Work && one_in(rng, 5);
+        let delay_ms = if is_scheduled { 1 + rng.below(1000) } else { 0 };
         let delay_ms = context.judge.ledger.stretched(delay_ms);
         let repeat = if delay_ms > 0 { rng.below(3) } else { 0 };
         let texts = [number.0 as u64, group.unwrap_or(0), delay_ms, repeat].map(|number| number.to_string());
@@ -249,8 +270,8 @@ impl Link {
         }
         headers.push(if transaction.is_some() { IN_TRANSACTION } else { WITH_RECEIPT });
         let body = number.body(padding as usize);
-        self.stomp.send("SEND", &headers, &body);
-        context.judge.tell(format_args!("{:?} sends STOMP's {number}: {headers:?}", self.socket));
+        self.wire.send("SEND", &headers, &body);
+        context.judge.tell(format_args!("{:?} sends JMS's {number}: {headers:?}", self.socket));
         self.awaited.extend(transaction.is_none().then(|| Awaited { sent: vec![number], removed: None }));
         context.ledger.sent.push(Sent {
             places: [place]
@@ -275,11 +296,11 @@ impl Link {
     /// False if it has aborted.
     fn end_transaction(&mut self, awaited: Awaited, context: &mut Context<'_>) -> bool {
         if one_in(context.rng, 5) {
-            self.stomp.send("ABORT", &[IN_TRANSACTION], &[]);
+            self.wire.send("ABORT", &[IN_TRANSACTION], &[]);
             return false;
         }
         awaited.sent.iter().for_each(|number| context.ledger.sent[number.0].may_exist = true);
-        self.stomp.send("COMMIT", &[IN_TRANSACTION, WITH_RECEIPT], &[]);
+        self.wire.send("COMMIT", &[IN_TRANSACTION, WITH_RECEIPT], &[]);
         self.awaited.push_back(awaited);
         true
     }
@@ -291,20 +312,21 @@ impl Link {
         let is_free = key.0 == Place::Work && context.phase == Phase::Work;
         context.judge.tell(format_args!("{:?} settles {key:?}", self.socket));
         context.ledger.release(&key, self.server);
-        if is_free && one_in(context.rng, 2) {
-            self.stomp.send("BEGIN", &[IN_TRANSACTION], &[]);
-            self.stomp.send("ACK", &[("id", &ack), IN_TRANSACTION], &[]);
+        if is_free && self.wire.is_stomp() && one_in(context.rng, 2) {
+            self.wire.send("BEGIN", &[IN_TRANSACTION], &[]);
+            self.wire.send("ACK", &[("id", &ack), IN_TRANSACTION], &[]);
             let first = Some(Number(context.ledger.sent.len()));
             let sent = vec![self.send(Place::Results, 0, first, Some(key.clone()), context)];
             if self.end_transaction(Awaited { sent, removed: Some(key.clone()) }, context) {
                 return;
             }
         }
-        let (rejects, waits) = (is_free && one_in(context.rng, 4), one_in(context.rng, 2));
+        let rejects = is_free && one_in(context.rng, 4);
+        let waits = self.wire.is_stomp() && one_in(context.rng, 2);
         let entry = context.ledger.release(&key, self.server);
         *if rejects { &mut entry.is_rejected } else { &mut entry.is_acked } = true;
         let headers = [("id", &*ack), WITH_RECEIPT];
-        self.stomp.send(if rejects { "NACK" } else { "ACK" }, &headers[..1 + usize::from(waits)], &[]);
+        self.wire.send(if rejects { "NACK" } else { "ACK" }, &headers[..1 + usize::from(waits)], &[]);
         self.awaited.extend(waits.then_some(Awaited { sent: Vec::new(), removed: Some(key) }));
     }
 }

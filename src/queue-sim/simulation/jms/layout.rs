@@ -1,4 +1,4 @@
-//! The destinations of the STOMP clients, and their consumers.
+//! The destinations, and their consumers.
 
 use tabmq_queues::jms::{Address, DEAD_LETTER_QUEUE};
 
@@ -50,6 +50,11 @@ pub(super) struct Reader {
 }
 
 impl Reader {
+    /// False for a subscription, and for a selector that takes STOMP's text as a number.
+    pub(super) fn suits_amqp1(&self) -> bool {
+        !self.place.is_subscription() && self.wants_red != Some(false)
+    }
+
     pub(super) fn selector(&self) -> Option<&'static str> {
         self.wants_red.map(|wants_red| {
             if wants_red { "colour = 'red'" } else { "NOT (colour LIKE 'r_d') AND number >= 0" }

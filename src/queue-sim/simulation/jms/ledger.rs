@@ -1,4 +1,4 @@
-//! What the STOMP clients have sent and seen, and the rules for it. A rule that AMQP has too has the same name.
+//! What the clients have sent and seen, and the rules for it. A rule that AMQP 0-9-1 has too has the same name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -78,7 +78,7 @@ impl Ledger {
         let number =
             number.ok_or_else(|| violation("content_intact", format!("{place:?} has {:?}", frame.body)))?;
         let key = (place, number, frame.header("message-id").cloned().unwrap_or_default());
-        let seen = format!("server {} delivers STOMP's {number} of {place:?} on {:?}", server.0, to.socket);
+        let seen = format!("server {} delivers JMS's {number} of {place:?} on {:?}", server.0, to.socket);
         judge.tell(format_args!("{seen}"));
         let fail = |invariant, why: &str| Err(violation(invariant, format!("{seen}, {why}")));
         self.check_content(to, &key, judge).or_else(|(invariant, why)| fail(invariant, why))?;
@@ -183,7 +183,7 @@ impl Ledger {
                 if self.copies(place, number).filter(has_left).count() < sent.copies {
                     return Err(violation(
                         "confirmed_kept",
-                        format!("STOMP's {number} is lost from {place:?}"),
+                        format!("JMS's {number} is lost from {place:?}"),
                     ));
                 }
             }

@@ -1,11 +1,12 @@
-//! The STOMP clients of a run. They share the servers and the faults with the AMQP clients, and have destinations of their own.
+//! ActiveMQ's clients in a run. They share the servers and the faults with RabbitMQ's, and have destinations of their own.
 //!
 //! - `layout`: the destinations and their consumers. `client`: what a producer or a consumer does. `ledger`: what they have sent and
-//!   seen, and the rules for that.
+//!   seen, and the rules for that. `wire`: STOMP or AMQP 1.0.
 
 mod client;
 mod layout;
 mod ledger;
+mod wire;
 
 use tabmq_base::rng::Rng;
 use tabmq_base::time::Instant;
@@ -15,8 +16,10 @@ use tabmq_sim::invariants::Checked;
 
 use super::invariants::Judge;
 use super::link::Phase;
+use super::plan::Plan;
 use crate::Host;
 use client::{Client, Context};
+use layout::Reader;
 use ledger::Ledger;
 
 const PRODUCERS: usize = 2;
@@ -30,11 +33,14 @@ pub(super) struct Workload {
 }
 
 impl Workload {
-    pub(super) fn new(seed: u64, body_bytes: u64) -> Self {
-        let mut rng = Rng::new(seed ^ 0x5704_9b1d);
+    pub(super) fn new(plan: &Plan) -> Self {
+        let mut rng = Rng::new(plan.seed() ^ 0x5704_9b1d);
         let roles = [None; PRODUCERS].into_iter().chain(layout::READERS.iter().map(Some));
-        let clients = roles.map(|reader| Client::new(reader, body_bytes, &mut rng)).collect();
-        Self { clients, ledger: Ledger::default(), rng, phase: Phase::Rest }
+        let clients = roles.enumerate().map(|(at, reader)| {
+            let speaks_amqp1 = plan.has_amqp1() && at % 2 == 1 && reader.is_none_or(Reader::suits_amqp1);
+            Client::new(reader, speaks_amqp1, plan.body_bytes, &mut rng)
+        });
+        Self { clients: clients.collect(), ledger: Ledger::default(), rng, phase: Phase::Rest }
     }
 
     /// Begins a phase. Before `Rest` all clients close their sockets.
@@ -80,7 +86,7 @@ impl Workload {
     }
 }
 
-/// What is missing until the STOMP clients' queues are empty.
+/// What is missing until these clients' queues are empty.
 pub(super) fn drained(queues: &Queues) -> Result<(), String> {
     let mut own = queues.queues("/").filter(|queue| layout::is_own(queue.name));
     match own.find(|queue| queue.ready + queue.unacked > 0) {
