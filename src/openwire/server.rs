@@ -36,7 +36,7 @@ impl Reply {
 }
 
 /// The state of one connection.
-#[derive(Clone, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct OpenWire {
     has_format: bool,
     /// True if the client reconnects, and then repeats what had no response.
@@ -46,13 +46,6 @@ pub struct OpenWire {
     pub(crate) consumer_ids: SortedMap<ConsumerNumber, Id>,
     /// The producers with a window.
     pub(crate) windows: SortedSet<Id>,
-}
-
-/// As a `Wire`, it would keep a derived one in the wasm, with those of all its fields.
-impl std::fmt::Debug for OpenWire {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("OpenWire")
-    }
 }
 
 impl Wire for OpenWire {

@@ -41,7 +41,7 @@ pub(crate) struct Reply {
 }
 
 /// The state of one connection.
-#[derive(Clone, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Stomp {
     pub(crate) version: Version,
     pub(crate) is_in_process: bool,
@@ -52,13 +52,6 @@ pub struct Stomp {
     pub(crate) subscribers: SortedMap<ConsumerNumber, Subscriber>,
     pub(crate) by_id: SortedMap<Bytes, ConsumerNumber>,
     pub(crate) destinations: Destinations,
-}
-
-/// As a `Wire`, it would keep a derived one in the wasm, with those of all its fields.
-impl std::fmt::Debug for Stomp {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Stomp")
-    }
 }
 
 impl Wire for Stomp {
