@@ -259,12 +259,11 @@ impl<'a> Body<'a> {
 
     fn arguments(&self) -> Result<Table, Error> {
         let value = self.get("arguments");
-        let table = convert::table(value);
-        if !matches!(value, Value::Null | Value::Map(_)) || table.0.len() < value.entries().len() {
+        if !matches!(value, Value::Null | Value::Map(_)) || !convert::fits(value) {
             let text = "the property 'arguments' must be a map with names of at most 255 bytes, and types that AMQP 0-9-1 has";
             return Err(bad(text.into()));
         }
-        Ok(table)
+        Ok(convert::table(value))
     }
 }
 

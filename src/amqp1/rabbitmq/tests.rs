@@ -107,10 +107,14 @@ impl Rig {
         self.flow(3, credit);
     }
 
-    /// The body comes first, as it does from RabbitMQ's Python client.
     fn ask(&mut self, method: &str, path: &str) {
+        self.ask_with(method, path, Vec::new());
+    }
+
+    /// The body comes first, as it does from RabbitMQ's Python client.
+    fn ask_with(&mut self, method: &str, path: &str, body: Vec<(Value, Value)>) {
         let properties = vec![Null, Null, Value::string(path), Value::string(method)];
-        let body = Value::described(code::VALUE, Value::Map(Vec::new()));
+        let body = Value::described(code::VALUE, Value::Map(body));
         self.transfer(2, true, &[body, Value::composite(code::PROPERTIES, properties)]);
     }
 
@@ -337,6 +341,22 @@ fn a_bad_message_ends_only_its_link() {
     rig.manage(1);
     rig.ask("PUT", "/auth/tokens");
     assert_eq!(rig.read(), ["400"]);
+}
+
+#[test]
+fn arguments_that_a_table_cannot_hold_are_refused() {
+    let mut rig = Rig::new();
+    rig.manage(9);
+    let map = |name: &str, value| Value::Map(vec![(Value::string(name), value)]);
+    for (arguments, status) in [
+        (map(&"n".repeat(256), Null), "400"),
+        (map("n", Value::Char(65)), "400"),
+        (map("n", Value::List(vec![map("m", Value::Char(65))])), "400"),
+        (map("n", Value::List(vec![map("m", Uint(65))])), "201"),
+    ] {
+        rig.ask_with("PUT", "/queues/new", vec![(Value::string("arguments"), arguments)]);
+        assert_eq!(rig.commit(), [status]);
+    }
 }
 
 #[test]

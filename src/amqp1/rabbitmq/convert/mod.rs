@@ -13,7 +13,7 @@ mod values;
 
 pub use incoming::{annotations, to_queues};
 pub use outgoing::{bare_properties, from_queues};
-pub use values::{map, table};
+pub use values::{fits, map, table};
 
 /// What `reply-to` has before the name of a queue.
 const QUEUES: &str = "/queues/";

@@ -15,6 +15,15 @@ pub fn table(map: &Value) -> Table {
     Table(map.entries().iter().filter_map(|(key, value)| Some((name(key)?, field(value)?))).collect())
 }
 
+/// True if `table` leaves out nothing of it, at any depth.
+pub fn fits(value: &Value) -> bool {
+    match value {
+        Value::List(items) | Value::Array(items) => items.iter().all(fits),
+        Value::Map(entries) => entries.iter().all(|(key, value)| name(key).is_some() && fits(value)),
+        _ => field(value).is_some(),
+    }
+}
+
 /// A map whose keys are strings.
 pub fn map(table: &Table) -> Value {
     Value::Map(table.0.iter().map(|(name, field)| (Value::String(utf8(name)), value(field))).collect())
