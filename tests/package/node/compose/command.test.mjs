@@ -353,22 +353,23 @@ test('--listener opens several listeners', async (t) => {
 
 test("ActiveMQ's port for AMQP 1.0 opens only if it is free", async (t) => {
   const [first, taken] = [await freePorts(5), await takenPort(t)]
-  const [openwire, rabbit, free, moved] = [first + 1, first + 2, first + 3, first + 4]
+  const [second, openwire, rabbit, free] = [first + 1, first + 2, first + 3, first + 4]
   const services = {
     k: kafka({}, { ports: [`${first}:9092`] }),
     jms: {
       image: 'apache/activemq-classic',
-      ports: [`${openwire}:61616`, ...[rabbit, taken, moved, free].map((port) => `${port}:5672`)],
+      ports: [`${openwire}:61616`, ...[rabbit, taken, second, free].map((port) => `${port}:5672`)],
     },
     mq: { image: 'rabbitmq', ports: [`${rabbit}:5672`] },
   }
   const folder = folderWith(t, { 'compose.yml': { services } })
-  const { lines, printed } = await up(t, '--config-file', folder, '--port', String(moved))
+  const { lines, printed } = await up(t, '--config-file', folder, '--brokers', '2')
   for (const line of [
+    `broker 2 is at 127.0.0.1:${second}`,
     `the queue server is at amqp://127.0.0.1:${rabbit}`,
     `OpenWire is at tcp://127.0.0.1:${openwire}`,
     `ActiveMQ's AMQP 1.0 is at amqp://127.0.0.1:${free}`,
-    `skipped ports ${rabbit}, ${taken}, ${moved} of jms: it is not free; --activemq-amqp-port opens another one for AMQP 1.0`,
+    `skipped ports ${rabbit}, ${taken}, ${second} of jms: it is not free; --activemq-amqp-port opens another one for AMQP 1.0`,
   ])
     assert.ok(lines.includes(line), `${line}\n${printed.out}${printed.err}`)
 })

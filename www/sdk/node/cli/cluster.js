@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
 import { JOURNAL_TOPIC, NAMES_IN_FILES, QUEUE_LINK, isOfStorage, placeAt } from '../../base/index.js'
 import { controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
-import { BROKERS_MAX } from '../config/plan.js'
 import { FROM_COMMAND } from '../ports/kafka/index.js'
 import { serveUi } from '../ui.js'
 import { Refusal, flagOf, number, portOf, printable, queuePortsOf, read, refuse, wrong } from './arguments.js'
@@ -12,7 +11,14 @@ import { CLUSTER, FOR_BROKERS } from './flags.js'
 import { helpOf } from './help.js'
 import { readPlan } from './config-files.js'
 import { JournalCommand } from './journal.js'
-import { decidedPorts, hasPorts, portGroupsOf, withFreeAmqpPorts, withoutRunningServices } from './queue-services.js'
+import {
+  decidedPorts,
+  hasPorts,
+  leavingToKafka,
+  portGroupsOf,
+  withFreeAmqpPorts,
+  withoutRunningServices,
+} from './queue-services.js'
 import { hasJournal, isJmsSeparate, readDefinitions, startQueues } from './queues.js'
 import {
   configFlagsOf,
@@ -67,15 +73,10 @@ const describes = (plan, ...kinds) =>
 const queuePorts = queuePortsOf(values, describes(wholePlan, 'stomp', 'stompWs'))
 const controlPort = 'control-port' in values ? portOf(String(values['control-port']), 'control-port') : null
 const registryPort = 'registry-port' in values ? portOf(String(values['registry-port']), 'registry-port') : undefined
-const needsAmqpPort = values.definitions !== undefined || journal !== undefined
-const firstKafkaPorts = listeners?.map((listener) => listener.port) ?? (port === undefined ? [] : [Number(port)])
-const kafkaPorts = firstKafkaPorts.flatMap((first) =>
-  Array.from({ length: Math.min(wholePlan?.count ?? 1, BROKERS_MAX) }, (_, at) => first + at),
-)
-const plan = await withFreeAmqpPorts(await withoutRunningServices(wholePlan, queuePorts, binding), queuePorts, {
-  ...binding,
-  otherPorts: [...kafkaPorts, controlPort, registryPort, needsAmqpPort ? AMQP_PORT : undefined],
-})
+const toStart = await withoutRunningServices(wholePlan, queuePorts, binding)
+if ((values.definitions !== undefined || journal !== undefined) && !describes(toStart, 'amqp'))
+  queuePorts.amqpPort ??= AMQP_PORT
+const plan = await withFreeAmqpPorts(toStart, queuePorts, { ...binding, otherPorts: [controlPort, registryPort] })
 
 const snapshot = load === undefined ? null : await snapshotToLoad(load, 'data-dir' in values)
 
@@ -88,7 +89,6 @@ const definitions = [
   ...ofFlag,
 ]
 const hasLocalGuest = keepsGuestLocal(ofFlag, flags)
-if (needsAmqpPort && !describes(plan, 'amqp')) queuePorts.amqpPort ??= AMQP_PORT
 if (
   values.origin &&
   (queuePorts.stompWsPort ?? registryPort ?? plan?.registry?.port) === undefined &&
@@ -211,6 +211,7 @@ async function runCluster() {
     report: (row) => rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL' }),
     opened: (door, users) => (ofKafka = kafkaLogins(door, users)),
   })
+  decided = leavingToKafka(decided, queuePorts, rows)
   const guardsKafka = plan?.kafkaHasLogin && rows.every((row) => !row.isOpen || row.login || row.clientCertificate)
   // The inspector shows Kafka's topics to RabbitMQ's administrators.
   const { urls, services: opened } = queues

@@ -12,6 +12,7 @@ import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
 /** A file's port for ActiveMQ's AMQP 1.0 is optional: the others neither wait for it nor take its rules. */
 const REQUIRED = PORT_NAMES.filter((kind) => kind !== 'activemqAmqp')
+const NOT_FREE = 'it is not free; --activemq-amqp-port opens another one for AMQP 1.0'
 
 /**
  * A flag for a port moves the first such port of the file, or else adds it to the first service that could have it.
@@ -103,13 +104,26 @@ export async function withFreeAmqpPorts(plan, flags, { freePorts, host, otherPor
       const port = some.activemqAmqpPort
       if (port && (taken.has(port) || (await bindError('activemqAmqp', port, some, host)))) {
         delete some.activemqAmqpPort
-        skippedPorts.push([port, 'it is not free; --activemq-amqp-port opens another one for AMQP 1.0'])
+        skippedPorts.push([port, NOT_FREE])
       }
       taken.add(port)
     }
     queueServices.push({ ...service, ports, skippedPorts })
   }
   return { ...plan, queueServices }
+}
+
+/**
+ * Also skips those that Kafka has taken. Its ports follow from many settings, so they are known only when it listens.
+ * @param {ReturnType<typeof decidedPorts>} decided @param {Ports} flags @param {import('./summary.js').Row[]} ofKafka
+ */
+export function leavingToKafka(decided, flags, ofKafka) {
+  const taken = ofKafka.flatMap(({ isOpen, ports }) => (isOpen ? ports : []))
+  return decided.filter(({ group, options: { activemqAmqpPort: port } }) => {
+    if (!port || port === flags.activemqAmqpPort || !taken.includes(port)) return true
+    group.of?.skippedPorts.push([port, NOT_FREE])
+    return false
+  })
 }
 
 /** @param {FilePorts[]} ports @param {typeof PORT_NAMES} kinds @param {string} host */

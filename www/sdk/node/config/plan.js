@@ -20,7 +20,7 @@ import { SetupCommands } from './services/setup-commands.js'
 import { usableTopics } from './services/start-topics.js'
 import { readBytes, readText } from './text-files.js'
 
-export const BROKERS_MAX = 9
+const BROKERS_MAX = 9
 
 /** @typedef {import('./config-file.js').Config} Config */
 /** @typedef {import('./compose/service.js').Service} Service */
