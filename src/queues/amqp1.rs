@@ -51,3 +51,18 @@ pub fn bytes_in(message: &Message) -> Option<(Range<usize>, bool)> {
 pub fn shown_body(message: &Message) -> &[u8] {
     bytes_in(message).and_then(|(text, _)| message.body.get(text)).unwrap_or(&message.body)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_container_id_names_a_client_unless_it_is_only_a_uuid() {
+        let named = "shop-0b5c3a52-9d1e-4c7f-8a60-3f2e1d4c5b6a";
+        for (id, name) in [(named, Some(named)), (&named[5..], None), ("cafe", Some("cafe")), ("", None)] {
+            let mut client = Client::default();
+            client.properties.set("container_id", Value::text(id));
+            assert_eq!(given_name(&client), name);
+        }
+    }
+}

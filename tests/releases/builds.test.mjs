@@ -1,9 +1,14 @@
-// The releases' own builds beside this one, in one browser.
+// The releases' own builds beside this one.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
+import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
+import { Peer } from '../clients/amqp1/peer.mjs'
+import { showMessage } from '../clients/amqp1/values.mjs'
+import { scratch } from '../package/node/folder-tools.mjs'
 import { fromRoot, openChromium } from '../support/browser.mjs'
+import { defer } from '../support/defer.mjs'
 import { says } from '../support/page.mjs'
 import { RELEASES, inTab, startRelease } from './harness.mjs'
 
@@ -77,3 +82,31 @@ for (const commit of RELEASES.slice(OLDER.length))
       assert.deepEqual(await inTab(owner, 'shop', 'contents'), contents)
     }
   })
+
+test('0.5.0 refuses a message that AMQP 1.0 has modified, and leaves it as it is', async (t) => {
+  const dataDir = scratch(t)
+  async function withBuild(dist, work) {
+    const load = (name) => import(pathToFileURL(`${dist}/sdk/${name}`).href)
+    const cluster = await (await load('node.js')).createCluster({ brokers: 1, dataDir })
+    const definitions = { queues: [{ name: 'q', vhost: '/', durable: true, arguments: { 'x-queue-type': 'quorum' } }] }
+    try {
+      await (await load('amqp.node.js')).openQueues(cluster, { definitions })
+      const peer = new Peer((await cluster.listen({ port: 0, amqpPort: 0 })).amqpUrl)
+      defer(t, () => peer.socket.destroy())
+      await peer.logIn()
+      await peer.open({ container: 'test' })
+      await work(peer, await peer.receiver('/queues/q'))
+      await peer.close()
+    } finally {
+      await cluster.close()
+    }
+  }
+  await withBuild(fromRoot('dist'), async (peer, link) => {
+    assert.equal(await (await peer.sender('/queues/q')).send({ header: { durable: true }, data: 'x' }), 'accepted')
+    link.settle(await link.take(), 'modified', { failed: true, annotations: { 'x-opt-why': 'busy' } })
+  })
+  await assert.rejects(withBuild(buildOf('75605cbf'), assert.fail), /this tabmq does not know; use a newer one/)
+  await withBuild(fromRoot('dist'), async (_, link) =>
+    assert.match(showMessage((await link.take())[0].bytes), /deliveryCount=1.*:x-opt-why="busy".*data:b"x"/),
+  )
+})

@@ -6,6 +6,8 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
+import { Peer } from '../../clients/amqp1/peer.mjs'
+import { bodyOf } from '../../clients/amqp1/program.mjs'
 import { defer, freePorts, fromRoot, open, until } from '../../support/node.mjs'
 import { CHANNEL_CLOSED, HUNG_UP, channelOf, counts, drain, publish, statesOf } from '../amqp/tools.mjs'
 import { client, fileOf, take, takenPort } from './queue-tools.mjs'
@@ -43,20 +45,29 @@ test('standbys take over from killed servers, and nothing confirmed is lost', as
   await killRepeatedly(t, { options: [...options, '--journal-session-timeout', '1000'], kills: 2, seed: 1 })
 })
 
-test('a standby with the same port takes it over after Ctrl-C, without waiting for the session', async (t) => {
-  const port = String(await freePorts(1))
-  const options = [...(await journalOf(t)).options, ...PATIENT]
-  const first = await server(t, ...options, '--amqp-port', port)
-  const second = await server(t, ...options, '--amqp-port', port, '--standby')
-  assert.match(second.status(), new RegExp(`^standby: the queue server on .* \\(port ${port}\\) is active$`))
-  const { channel, closed } = await client(t, first.url())
-  await publish(channel, 'orders', ['one'])
+test('a standby with the same ports takes them over after Ctrl-C, without waiting for the session', async (t) => {
+  const port = await freePorts(2)
+  const ports = ['--amqp-port', String(port), '--activemq-amqp-port', String(port + 1)]
+  const options = [...(await journalOf(t)).options, ...PATIENT, ...ports]
+  const first = await server(t, ...options)
+  const second = await server(t, ...options, '--standby')
+  assert.match(
+    second.status(),
+    new RegExp(`^standby: the queue server on .* \\(ports ${port}, ${port + 1}\\) is active$`),
+  )
+  const { channel, closed } = await client(t, `amqp://127.0.0.1:${port}`)
+  await publish(channel, 'orders', ['one', 'two'])
 
   first.child.kill('SIGINT')
   assert.match(String(await closed), /CONNECTION-FORCED/)
   assert.deepEqual(await first.closed, [0, null])
   await until('the standby is active', second.isActive)
-  assert.equal(String(await take((await client(t, first.url())).channel)), 'one')
+  assert.equal(String(await take((await client(t, `amqp://127.0.0.1:${port}`)).channel)), 'one')
+  const peer = new Peer(`amqp://127.0.0.1:${port + 1}`)
+  defer(t, () => peer.socket.destroy())
+  await peer.logIn()
+  await peer.open({ container: '' })
+  assert.equal(bodyOf((await (await peer.receiver('orders')).take())[0]), 'two')
 })
 
 test('a standby has closed ports, and one that was stopped and replaced waits again', async (t) => {
