@@ -128,6 +128,7 @@ export class Jobs {
   watch(options = {}) {
     const which = checked(this.#link, () => check(options, LIST_RULES))
     const isOver = () => this.#closing || this.#link.closed.aborted
+    if (isOver()) throw this.#connection.error({ op: 'watch' }, 'they are closed')
     /** @type {LiveList} */
     const list = new LiveList(
       // Not behind the files that are being stored, so that each appears when it is.
