@@ -218,8 +218,7 @@ impl Connection {
         while let Some(event) = self.client.pop_event().filter(|_| !self.is_closed()) {
             let (before, is_answer) = (self.link.output.len(), !matches!(event, Event::Message(_)));
             self.wire.event(event, &mut self.link);
-            // AMQP 1.0 extends its last disposition in place, which gets shorter when the delivery id wraps.
-            self.answer_bytes += if is_answer { self.link.output.len().saturating_sub(before) } else { 0 };
+            self.answer_bytes += if is_answer { self.link.output.len() - before } else { 0 };
         }
     }
 }

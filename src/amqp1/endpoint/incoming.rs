@@ -38,9 +38,10 @@ impl Endpoint {
             return write(socket, channel, code::DISPOSITION, disposition(id, state));
         }
         let output = &mut socket.output;
+        // A range must not wrap: rhea would settle none of it, and its frame would shrink in the output.
         let grown = self.accepted.take().filter(|it| {
             it.channel == channel
-                && it.last.wrapping_add(1) == id
+                && it.last.checked_add(1) == Some(id)
                 && output.get(it.start..) == Some(&it.frame)
         });
         let (first, start) = grown.map_or((id, output.len()), |it| (it.first, it.start));

@@ -178,7 +178,7 @@ fn accepted_messages_share_a_disposition_until_it_is_sent() {
             ranges.push((disposition.first, disposition.last.unwrap()));
         }
     }
-    assert_eq!(ranges, [(u32::MAX, 1), (3, 3), (4, 4)]);
+    assert_eq!(ranges, [(u32::MAX, u32::MAX), (0, 1), (3, 3), (4, 4)]);
 }
 
 #[test]

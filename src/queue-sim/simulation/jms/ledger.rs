@@ -107,12 +107,12 @@ impl Ledger {
             fail("content_intact", "one copy too many")?;
         }
         let situations = [
-            ("STOMP: selected", to.reader.wants_red.is_some()),
-            ("STOMP: delivered in a group", sent.group.is_some()),
-            ("STOMP: delivered to a durable subscription", place.is_subscription()),
-            ("STOMP: repeated by a schedule", self.copies(place, number).count() > 1),
-            ("STOMP: a transaction's result", sent.cause.is_some()),
-            ("STOMP: dead letter", place == Place::Dead),
+            ("JMS: selected", to.reader.wants_red.is_some()),
+            ("JMS: delivered in a group", sent.group.is_some()),
+            ("JMS: delivered to a durable subscription", place.is_subscription()),
+            ("JMS: repeated by a schedule", self.copies(place, number).count() > 1),
+            ("JMS: a transaction's result", sent.cause.is_some()),
+            ("JMS: dead letter", place == Place::Dead),
         ];
         situations.into_iter().filter(|(_, is_so)| *is_so).for_each(|(what, _)| judge.reach(what));
         Ok(key)

@@ -50,8 +50,11 @@ impl Wire {
 pub(super) struct Translator {
     client: Amqp1Client,
     delivery_count: u32,
-    /// The delivery count at which the link's credit ends. A consumer's is its prefetch plus what it has settled.
+    /// The delivery count at which the link's credit ends.
     limit: u32,
+    /// The credit for what a consumer has settled since its last bytes, and for what these have settled. It gives that a step later.
+    earned: u32,
+    due: u32,
     /// The messages that wait for credit.
     unsent: VecDeque<Vec<u8>>,
     unsettled: VecDeque<u32>,
@@ -66,7 +69,16 @@ impl Translator {
         }
         let delivery_count = if is_producer { FIRST_COUNT } else { 0 };
         let (unsent, unsettled) = Default::default();
-        Self { client, delivery_count, limit: delivery_count, unsent, unsettled, is_producer }
+        Self {
+            client,
+            delivery_count,
+            limit: delivery_count,
+            earned: 0,
+            due: 0,
+            unsent,
+            unsettled,
+            is_producer,
+        }
     }
 
     fn send(&mut self, command: &str, headers: &[(&str, &str)], body: &[u8]) {
@@ -103,7 +115,11 @@ impl Translator {
                 let id = number(get("id")) as u32;
                 let outcome = if command == "ACK" { code::ACCEPTED } else { code::REJECTED };
                 self.client.settle(id, id, Value::composite(outcome, Vec::new()));
-                self.allow(1);
+                self.earned += 1;
+                if id.is_multiple_of(4) {
+                    // The server has to take back what waits for a commit.
+                    self.client.flow(Some((self.delivery_count, 0)), false, false);
+                }
             }
             _ => unreachable!("the script has no {command} for AMQP 1.0"),
         }
@@ -115,6 +131,10 @@ impl Translator {
     }
 
     fn take_bytes(&mut self) -> Option<Bytes> {
+        let due = std::mem::replace(&mut self.due, std::mem::take(&mut self.earned));
+        if due > 0 {
+            self.allow(due);
+        }
         while (self.limit.wrapping_sub(self.delivery_count) as i32) > 0
             && let Some(payload) = self.unsent.pop_front()
         {
@@ -130,6 +150,7 @@ impl Translator {
         while let Some(incoming) = self.client.pop() {
             match incoming {
                 Incoming::Message(id, payload) => {
+                    assert!(self.delivery_count < self.limit, "a transfer is beyond the link's credit");
                     self.delivery_count += 1;
                     frames.push(message(id, payload));
                 }
