@@ -179,7 +179,7 @@ fn subscribe(attach: &mut Attach, client: &mut Client, context: &mut Context) ->
         ..Subscription::default()
     };
     read_options(options, &mut asked, context.queues)?;
-    read_filters(source, &mut asked)?;
+    read_filters(source, &mut asked, context.queues)?;
     let default_outcome = source.default_outcome()?.unwrap_or(Outcome::Released);
     let number = client.subscribe(asked, context)?;
     Ok(Consumer { number, is_presettled: attach.is_presettled, default_outcome, durable })
@@ -205,7 +205,7 @@ fn read_options(options: &str, asked: &mut Subscription, queues: &mut Queues) ->
 }
 
 /// Leaves the filters that are in effect.
-fn read_filters(source: &mut Terminus, asked: &mut Subscription) -> Result<(), Error> {
+fn read_filters(source: &mut Terminus, asked: &mut Subscription, queues: &mut Queues) -> Result<(), Error> {
     let find = |(number, symbol): (u64, &str)| {
         source.filters().entries().iter().find_map(|entry| {
             let Value::Described(filter) = &entry.1 else { return None };
@@ -220,7 +220,17 @@ fn read_filters(source: &mut Terminus, asked: &mut Subscription) -> Result<(), E
         asked.selector = text.to_owned();
     }
     asked.no_local = no_local.is_some();
-    source.set_filters([selector, no_local].into_iter().flatten().map(|(entry, _)| entry.clone()).collect());
+    let known = Vec::from_iter([selector, no_local].into_iter().flatten().map(|(entry, _)| entry.clone()));
+    if let Some((key, _)) = source.filters().entries().iter().find(|entry| !known.contains(entry)) {
+        let name = format!("{:.255}", key.as_str().unwrap_or(""));
+        let text = format!(
+            "ignored the filter '{name}' of an AMQP 1.0 consumer, as ActiveMQ does. A selector needs the descriptor {}; in rhea, use \
+             rhea.filter.selector(text).",
+            SELECTOR.1
+        );
+        queues.warn("ignored filters", &name, &text);
+    }
+    source.set_filters(known);
     Ok(())
 }
 

@@ -131,7 +131,8 @@ impl Attaching<'_> {
         if Address::is_old(text) {
             let text = format!(
                 "the AMQP 1.0 address '{text:.255}' has the old format, which RabbitMQ 4.3 refuses by default. Use \
-                 /exchanges/NAME/KEY, or declare the queue first and use /queues/NAME."
+                 /exchanges/NAME/KEY, or declare the queue first and use /queues/NAME. A queue that this format creates is not \
+                 durable, unless the link asks for that."
             );
             self.queues.warn("deprecated features", "amqp_address_v1", &text);
         }

@@ -260,7 +260,7 @@ impl<'a> Body<'a> {
     fn arguments(&self) -> Result<Table, Error> {
         let value = self.get("arguments");
         if !matches!(value, Value::Null | Value::Map(_)) || !convert::fits(value) {
-            let text = "the property 'arguments' must be a map with names of at most 255 bytes, and types that AMQP 0-9-1 has";
+            let text = "the property 'arguments' must be a map with names of at most 255 bytes, and without chars, decimals, described values or times before 1970";
             return Err(bad(text.into()));
         }
         Ok(convert::table(value))

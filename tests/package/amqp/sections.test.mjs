@@ -165,9 +165,18 @@ test("rhea's defaults get hints, and their bodies are readable", async (t) => {
       ['keep me', '{"z":"chair","a":[2.5,null,true]}', '[1,"two"]', 'buf', '42'],
     )
   }
-  await warns(/'bare' has the old format.*declare the queue/)
+  await warns(/'bare' has the old format.*declare the queue.*not durable/)
   await warns(/'\/queues\/odd' has RabbitMQ's form/)
-  assert.equal((await run(`queues --url ${amqpUrl} --read bare --max-messages 1`)).out, 'keep me\n')
+  const { out, err } = await run(`queues --url ${amqpUrl} --read bare`)
+  assert.match(out, /^keep me\n.*\nbuf\n/s)
+  assert.match(err, /^tabmq: warning: a body is in AMQP 1.0's encoding.*\n$/)
+  const refused = await run(`queues --url ${activemqAmqpUrl} --read bare`, { status: 1 })
+  assert.match(refused.err, /speaks only AMQP 1.0.*--amqp-port/)
+
+  activemq.open_receiver({ source: { address: 'filtered', filter: rhea.filter.selector('a = 1') } })
+  activemq.open_receiver({ source: { address: 'filtered', filter: { plain: 'a = 1' } } })
+  await warns(/ignored the filter 'plain'.*rhea.filter.selector/)
+  assert.equal(warnings.filter((text) => text.includes('ignored the filter')).length, 1)
 
   await api('PUT', 'queues/%2F/log', { durable: true, arguments: { 'x-queue-type': 'stream' } })
   const filter = { 'rabbitmq:stream-filter': 'a', 'x-stream-offset': 'first', 'rabbitmq:stream-match-unfiltered': true }

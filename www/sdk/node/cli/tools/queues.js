@@ -111,9 +111,9 @@ function sender(queue, values, properties) {
   }
 }
 
-/** The text of a body that is only a string value of AMQP 1.0, and else the body. @param {Buffer} body */
-function textIn(body) {
-  const width = { '005377a1': 1, '005377b1': 4 }[body.toString('hex', 0, 4)]
+/** The content of a body that is only a string or a binary of AMQP 1.0, and else the body. @param {Buffer} body */
+function contentIn(body) {
+  const width = { '005377a0': 1, '005377a1': 1, '005377b0': 4, '005377b1': 4 }[body.toString('hex', 0, 4)]
   const text = body.subarray(4 + (width ?? 0))
   return width && body.length >= 4 + width && body.readUIntBE(4, width) === text.length ? text : body
 }
@@ -125,9 +125,15 @@ function textIn(body) {
 async function reader(queue, values, properties) {
   let left = integerOf('--max-messages', values['max-messages']) ?? Infinity
   const decode = await decoderOf('value', values, properties)
+  let hasSeenValue = false
   /** @param {import('amqplib').GetMessage} message */
   async function lineOf({ content, fields: { exchange, routingKey, redelivered }, properties }) {
-    const value = await decode(properties.type === 'amqp-1.0' && !values.json ? textIn(content) : content)
+    const isEncoded = properties.type === 'amqp-1.0' && !values.json
+    const bytes = isEncoded ? contentIn(content) : content
+    const isValue = isEncoded && bytes === content
+    if (isValue && !hasSeenValue) warn("a body is in AMQP 1.0's encoding. To read an object here, send it as JSON text")
+    hasSeenValue ||= isValue
+    const value = isValue ? { bytes } : await decode(bytes)
     if (value.error) warn(`a message can't be decoded: ${value.error}`)
     if (!values.json) return Buffer.concat([shownOf(value) ?? Buffer.alloc(0), Buffer.from('\n')])
     const others = JSON.stringify({ exchange, routingKey, redelivered, properties }).slice(1, -1)

@@ -11,6 +11,8 @@ const BLOCKED_MS = 30_000
 const CLOSE_MS = 10_000
 /** How amqplib fails if the port has another protocol. */
 const NO_AMQP = /^(Frame size \d+ exceeds|Invalid frame|Socket closed abruptly)/
+/** amqplib takes the end of AMQP 1.0's protocol header for the size of a frame. */
+const ONLY_AMQP1 = `Frame size ${0x50030100} `
 
 /** AMQP's reply codes. */
 export const [ACCESS_REFUSED, NOT_FOUND, PRECONDITION_FAILED] = [403, 404, 406]
@@ -55,7 +57,9 @@ export class Connection {
       watchers.signal.throwIfAborted()
       if (error.code === 530 || /ConnectionOpenOk|NOT.ALLOWED/.test(error.message)) return undefined
       const hint = NO_AMQP.test(error.message) ? `. Is this its port for ${url.protocol}://?` : ''
-      const why = transportReasonOf(error) ?? reasonOf(error) + hint
+      const why = error.message.startsWith(ONLY_AMQP1)
+        ? 'this port speaks only AMQP 1.0. In tabmq, --amqp-port opens one for AMQP 0-9-1'
+        : (transportReasonOf(error) ?? reasonOf(error) + hint)
       const text = `Can't connect to RabbitMQ at ${shown(address)} as user '${username}': ${why}`
       throw new KafkaJSNonRetriableError(text, { cause: error })
     } finally {
