@@ -38,7 +38,7 @@ impl Endpoint {
             return write(socket, channel, code::DISPOSITION, disposition(id, state));
         }
         let output = &mut socket.output;
-        // A range must not wrap: rhea would settle none of it, and its frame would shrink in the output.
+        // A range must not wrap: its frame would shrink, and the output is counted as only growing.
         let grown = self.accepted.take().filter(|it| {
             it.channel == channel
                 && it.last.checked_add(1) == Some(id)

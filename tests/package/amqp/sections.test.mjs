@@ -167,9 +167,11 @@ test("rhea's defaults get hints, and their bodies are readable", async (t) => {
   }
   await warns(/'bare' has the old format.*declare the queue.*not durable/)
   await warns(/'\/queues\/odd' has RabbitMQ's form/)
-  const { out, err } = await run(`queues --url ${amqpUrl} --read bare`)
-  assert.match(out, /^keep me\n.*\nbuf\n/s)
-  assert.match(err, /^tabmq: warning: a body is in AMQP 1.0's encoding.*\n$/)
+  for (const queue of ['bare', '/queues/odd']) {
+    const { out, err } = await run(`queues --url ${amqpUrl} --read ${queue}`)
+    assert.match(out, /^keep me\n.*\nbuf\n/s)
+    assert.match(err, /^tabmq: warning: a body is in its protocol's encoding.*\n$/)
+  }
   const refused = await run(`queues --url ${activemqAmqpUrl} --read bare`, { status: 1 })
   assert.match(refused.err, /speaks only AMQP 1.0.*--amqp-port/)
 

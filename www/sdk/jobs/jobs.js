@@ -127,8 +127,9 @@ export class Jobs {
   /** @type {Api['watch']} */
   watch(options = {}) {
     const which = checked(this.#link, () => check(options, LIST_RULES))
+    this.#connection.checkOpen({ op: 'watch' })
+    if (this.#closing) throw this.#connection.error({ op: 'watch' }, 'they are closed')
     const isOver = () => this.#closing || this.#link.closed.aborted
-    if (isOver()) throw this.#connection.error({ op: 'watch' }, 'they are closed')
     /** @type {LiveList} */
     const list = new LiveList(
       // Not behind the files that are being stored, so that each appears when it is.

@@ -117,7 +117,7 @@ impl Translator {
                 self.client.settle(id, id, Value::composite(outcome, Vec::new()));
                 self.earned += 1;
                 if id.is_multiple_of(4) {
-                    // The server has to take back what waits for a commit.
+                    // What the server then takes back must be neither lost nor doubled.
                     self.client.flow(Some((self.delivery_count, 0)), false, false);
                 }
             }

@@ -130,8 +130,10 @@ async function reader(queue, values, properties) {
   async function lineOf({ content, fields: { exchange, routingKey, redelivered }, properties }) {
     const isEncoded = properties.type === 'amqp-1.0' && !values.json
     const bytes = isEncoded ? contentIn(content) : content
-    const isValue = isEncoded && bytes === content
-    if (isValue && !hasSeenValue) warn("a body is in AMQP 1.0's encoding. To read an object here, send it as JSON text")
+    const isOfJms = ['map', 'stream'].includes(properties.headers?.['x-jms-body'])
+    const isValue = isEncoded ? bytes === content : isOfJms && !values.json
+    if (isValue && !hasSeenValue)
+      warn("a body is in its protocol's encoding. To read an object here, send it as JSON text")
     hasSeenValue ||= isValue
     const value = isValue ? { bytes } : await decode(bytes)
     if (value.error) warn(`a message can't be decoded: ${value.error}`)
