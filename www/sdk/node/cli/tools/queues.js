@@ -135,8 +135,7 @@ async function reader(queue, values, properties) {
     if (isValue && !hasSeenValue)
       warn("a body is in its protocol's encoding. To read an object here, send it as JSON text")
     hasSeenValue ||= isValue
-    /** @type {import('./decoding.js').Decoded} */
-    const value = isValue ? { bytes } : await decode(bytes)
+    const value = await decode(bytes)
     if (value.error) warn(`a message can't be decoded: ${value.error}`)
     if (!values.json) return Buffer.concat([shownOf(value) ?? Buffer.alloc(0), Buffer.from('\n')])
     const others = JSON.stringify({ exchange, routingKey, redelivered, properties }).slice(1, -1)
