@@ -68,10 +68,10 @@ const reopened = (page, databases) =>
     return { found, warnings, left: found.refusal && JSON.stringify(await dump()) }
   }, JSON.stringify(databases))
 
-test('damage to a row costs one broker only its damaged batches, and three brokers nothing', async (t) => {
-  const page = await start(t)
-  const salvaged = () => page.evaluate(() => globalThis.tools.salvaged(globalThis.tools.tabmq, { name: 'test' }))
-  for (const brokers of [1, 3]) {
+for (const brokers of [1, 3])
+  test(`damage to a row costs ${brokers === 1 ? 'one broker only its damaged batches' : 'three brokers nothing'}`, async (t) => {
+    const page = await start(t)
+    const salvaged = () => page.evaluate(() => globalThis.tools.salvaged(globalThis.tools.tabmq, { name: 'test' }))
     let whole = await filled(page, brokers)
     const kinds = Object.keys(KINDS).filter((kind) => brokers === 1 || kind !== 'the high watermarks')
     for (const { kind, how, broker, damage } of casesOf(kinds, brokers))
@@ -95,13 +95,13 @@ test('damage to a row costs one broker only its damaged batches, and three broke
         }
         await assertOnlyDamageIsLost({ brokers, before, after, found, warnings, salvaged })
       })
-  }
-
-  await t.test('the only voter has lost its database, or the end of its metadata log', async () => {
-    const [catalog, voter, other] = await filled(page, 2)
-    assert.match((await reopened(page, [catalog, other])).found.refusal, /lost the databases with its metadata/)
-    const [[log, from]] = withText(voter.stores.chunks, 'segment.bytes')
-    voter.stores.chunks = voter.stores.chunks.filter(([key]) => key[0] !== log || key[1] < from)
-    assert.match((await reopened(page, [catalog, voter, other])).found.refusal, /metadata log is damaged/)
   })
+
+test('the only voter has lost its database, or the end of its metadata log', async (t) => {
+  const page = await start(t)
+  const [catalog, voter, other] = await filled(page, 2)
+  assert.match((await reopened(page, [catalog, other])).found.refusal, /lost the databases with its metadata/)
+  const [[log, from]] = withText(voter.stores.chunks, 'segment.bytes')
+  voter.stores.chunks = voter.stores.chunks.filter(([key]) => key[0] !== log || key[1] < from)
+  assert.match((await reopened(page, [catalog, voter, other])).found.refusal, /metadata log is damaged/)
 })

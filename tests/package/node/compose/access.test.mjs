@@ -110,7 +110,7 @@ process.env.TABMQ_PASSWORD = 'f-secret'
 
 for (const [title, { services, flags = [], admits, outside, local, warns }] of Object.entries(SETUPS))
   for (const host of process.platform === 'linux' ? [undefined, OUTSIDE] : [undefined])
-    test(`each port admits only its own users: ${title}${host ? ', with --host' : ''}`, async (t) => {
+    test(`each port admits only its own users: ${title}, ${host ? 'with' : 'without'} --host`, async (t) => {
       const folder = folderWith(t, { 'compose.yml': { services }, ...FILES })
       const given = [
         ...flags.map((flag) => (flag in FILES ? join(folder, flag) : flag)),
