@@ -84,7 +84,7 @@ impl Lifecycle {
     pub fn register_anew(&mut self, now: Instant) {
         let Some(epoch) = self.epoch.take() else { return };
         // During a shutdown, naming the old epoch would claim that nothing was lost.
-        self.left = Some(epoch).filter(|_| !self.want_shut_down);
+        self.left = (!self.want_shut_down).then_some(epoch);
         self.incarnation = self.rng.uuid();
         self.fenced = true;
         self.in_flight = None;
