@@ -11,7 +11,7 @@ const generator = readdirSync(join(ROOT, 'docs-site'), { withFileTypes: true })
 const types = readdirSync(join(ROOT, 'www/sdk'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.d.ts') || name === 'package.json')
   .map((name) => `www/sdk/${name}`)
-const others = [...Object.keys(ASSETS), ...generator, ...types, 'scripts/build-docs.sh']
+const others = [...Object.keys(ASSETS), ...generator, ...types, 'scripts/lib/docs.mjs']
 
 const hash = createHash('sha256')
 for (const path of [...sources.keys(), ...others.sort()])

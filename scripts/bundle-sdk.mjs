@@ -1,5 +1,5 @@
 // Bundles the package's JavaScript from www/sdk/: `node scripts/bundle-sdk.mjs FOLDER [engine|queues|registry]`. A part
-// needs its wasm file in the folder, and the glue of all parts up to it (build-sdk.sh). The default is each part that is there.
+// needs its wasm file in the folder, and the glue of all parts up to it (lib/package.mjs). The default is each part that is there.
 //
 //   index.js    everything but the wasm; contains the scripts of the workers as strings
 //   inline.js   the same with the wasm, for apps that can't load files at run time
@@ -363,5 +363,5 @@ const PARTS = [
 ]
 const asked = process.argv[3]
 const parts = PARTS.filter(({ name, glueFile }) => (asked ? name === asked : existsSync(join(out, glueFile))))
-if (!parts.length) throw new Error(`${out} has nothing to bundle: run scripts/build-sdk.sh`)
+if (!parts.length) throw new Error(`${out} has nothing to bundle: run node scripts/build.mjs quick`)
 for (const { write } of parts) await write()

@@ -1,34 +1,37 @@
-// `make dev`: serves the page with source maps, and reloads it after each change. After a change to Rust the page comes first,
+// `npm run dev`: serves the page with source maps, and reloads it after each change. After a change to Rust the page comes first,
 // and the other parts and the docs follow.
 import { watch } from 'node:fs'
 import { join } from 'node:path'
+import { ROOT, say } from './lib/env.mjs'
+import { buildPart, followWithDocs, followWithParts, giveUp } from './lib/follow.mjs'
+import { exitCodeOf, main } from './lib/processes.mjs'
+import { checkNodeAndRust } from './lib/rust.mjs'
+import { watchTree } from './lib/watch.mjs'
 import { serveAtPort } from './serve.mjs'
-import { followWithDocs, followWithParts, giveUp, root, say, step } from './steps.mjs'
-import { watchTree } from './watch.mjs'
 
 /** Editors write a file in several steps. This long after the first one, in ms, the file is complete. */
 const SETTLED_MS = 100
 
 process.env.TABMQ_DEBUG_JS = '1'
-const site = join(root, 'dist-dev')
+const site = join(ROOT, 'dist-dev')
 let unavailable = 'tabmq is being built; the terminal shows how far it is.\n'
-const { url, reload } = await serveAtPort('make dev', {
+const { url, reload } = await serveAtPort('npm run dev', {
   mounts: { '/': site },
   reloads: true,
   unavailable: () => unavailable,
 })
 
-let following = { abort: new AbortController(), done: Promise.resolve(false) }
+let following = { abort: new AbortController(), done: Promise.resolve() }
 
 async function buildAll() {
   // The parts that follow the page would keep cargo busy with sources that have changed.
   following.abort.abort()
   await following.done
-  if (!(await step(['scripts/build.sh', 'quick', site, 'page']))) {
+  if (!(await buildPart(site, 'page'))) {
     giveUp(site)
     return say('the build has failed, for the reason above; the next change starts another')
   }
-  if (unavailable) console.log(`tabmq is at ${url}; it reloads after each change (Ctrl-C stops it)`)
+  if (unavailable) console.log(`tabmq is at ${url}; it reloads after each change (Ctrl+C stops it)`)
   else say('the page has the change')
   unavailable = ''
   reload()
@@ -38,12 +41,12 @@ async function buildAll() {
 
 async function bundleSdk() {
   if (unavailable) return buildAll()
-  if (await step([process.execPath, 'scripts/bundle-sdk.mjs', join(site, 'sdk')])) reload()
+  if ((await exitCodeOf(['node', 'scripts/bundle-sdk.mjs', join(site, 'sdk')])) === 0) reload()
 }
 
 async function bundlePage() {
   if (unavailable) return buildAll()
-  if (await step([process.execPath, 'scripts/bundle-page.mjs', site])) reload()
+  if ((await exitCodeOf(['node', 'scripts/bundle-page.mjs', site])) === 0) reload()
 }
 
 /** @type {Set<() => unknown>} */
@@ -62,11 +65,14 @@ function schedule(job) {
 }
 
 const RUST = /\.rs$|Cargo\.toml$/
-watch(root, (_, name) => name === 'Cargo.toml' && schedule(buildAll))
-for (const folder of ['src', 'lab', 'registry'])
-  watchTree(join(root, folder), (path) => RUST.test(path) && schedule(buildAll))
-watchTree(join(root, 'www'), (path) => {
-  if (/\.(js|css|html|json)$/.test(path)) schedule(path.startsWith(join(root, 'www/sdk/')) ? bundleSdk : bundlePage)
+await main(() => {
+  checkNodeAndRust()
+  watch(ROOT, (_, name) => name === 'Cargo.toml' && schedule(buildAll))
+  for (const folder of ['src', 'lab', 'registry'])
+    watchTree(join(ROOT, folder), (path) => RUST.test(path) && schedule(buildAll))
+  watchTree(join(ROOT, 'www'), (path) => {
+    if (/\.(js|css|html|json)$/.test(path)) schedule(path.startsWith(join(ROOT, 'www/sdk/')) ? bundleSdk : bundlePage)
+  })
+  say('building the page (the first time takes a few minutes)')
+  schedule(buildAll)
 })
-say('building the page (the first time takes about 3.5 min on 2 cores)')
-schedule(buildAll)

@@ -9,17 +9,16 @@
 //   TABMQ_TIME_LIMIT_S  how long one file may take (default: 1200)
 //   TABMQ_SKIPS         a file that gets a line for each skipped test; without it they are listed at the end
 //   TABMQ_BUSY          a file that exists while other work takes the processors; meanwhile one file fewer runs, and none alone
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { appendFileSync, closeSync, existsSync, mkdtempSync, openSync } from 'node:fs'
-import { readFileSync, rmSync, statSync } from 'node:fs'
-import { availableParallelism, constants, tmpdir } from 'node:os'
+import { appendFileSync, closeSync, existsSync, mkdtempSync, openSync, readFileSync, statSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
 import { join, relative, resolve, sep } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { findBrowsers } from '../tests/support/find-browsers.mjs'
 import { fromRoot } from '../tests/support/root.mjs'
 import { LATE_TIER_UP } from '../tests/support/v8-flags.mjs'
-import { TIERS, patternOf, readSchedule, rowsOf } from './schedule.mjs'
+import { Failure, numberOf } from './lib/env.mjs'
+import { remove } from './lib/files.mjs'
+import { exitCodeOf, main } from './lib/processes.mjs'
+import { TIERS, patternOf, readSchedule, rowsOf } from './lib/schedule.mjs'
 
 /** How long a file may take to close its browsers when it is ended. */
 const GRACE_MS = 2000
@@ -27,23 +26,26 @@ const GRACE_MS = 2000
 const REPEATED_LINES = 40
 
 /**
- * @typedef {import('./schedule.mjs').TestFile} TestFile
+ * @typedef {import('./lib/schedule.mjs').TestFile} TestFile
  * @typedef {{ failure?: string, printed: string, tap: string }} Result
  */
-
-/** The files that are running, by the id of their process group. @type {Map<number, Result>} */
-const running = new Map()
-let isInterrupted = false
-let ended = 0
 
 const args = process.argv.slice(2)
 const tiers = args.filter((word) => TIERS.includes(word))
 const places = args.filter((word) => !TIERS.includes(word))
-if (tiers.length === 0) refuse(`usage: node scripts/run-tests.mjs ${TIERS.join('|')}... [FOLDER or FILE ...]`)
-const jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 1, 6))
-const limitS = numberOf('TABMQ_TIME_LIMIT_S', 1200)
-const files = chooseFiles()
-process.exitCode = await runAll()
+let jobs = 0
+let limitS = 0
+/** @type {TestFile[]} */
+let files = []
+let ended = 0
+
+await main(async () => {
+  if (tiers.length === 0) refuse(`usage: node scripts/run-tests.mjs ${TIERS.join('|')}... [FOLDER or FILE ...]`)
+  jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 1, 6))
+  limitS = numberOf('TABMQ_TIME_LIMIT_S', 1200)
+  files = chooseFiles()
+  process.exitCode = await runAll()
+})
 
 /** The files of the tiers at the places. Slow and long ones come first, so that the run does not end with one. */
 function chooseFiles() {
@@ -69,16 +71,7 @@ function chooseFiles() {
 
 /** @returns {Promise<number>} the exit code */
 async function runAll() {
-  if (!existsSync(fromRoot('dist/tabmq.tgz'))) refuse('the tests need the package in dist/: run make build')
-  findBrowsers()
-  // Each file has a process group of its own, which Ctrl-C does not reach.
-  for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']))
-    process.on(signal, async () => {
-      isInterrupted = true
-      await Promise.all([...running.keys()].map(endGroup))
-      process.exit(128 + constants.signals[signal])
-    })
-
+  if (!existsSync(fromRoot('dist/tabmq.tgz'))) refuse('the tests need the package in dist/: run npm run build')
   const begun = performance.now()
   /** @type {Map<TestFile, Result>} */
   const results = new Map()
@@ -120,56 +113,26 @@ async function run(file) {
     `--test-reporter-destination=${to}`,
   ])
   const selection = file.exceptions.length > 0 ? [`--test-name-pattern=${patternOf(file, tiers)}`] : []
-  const child = spawn(process.execPath, [LATE_TIER_UP, '--test', ...reporters, ...selection, file.path], {
-    cwd: fromRoot(''),
+  const signal = AbortSignal.timeout(limitS * 1000)
+  const code = await exitCodeOf(['node', LATE_TIER_UP, '--test', ...reporters, ...selection, file.path], {
     // With NODE_TEST_CONTEXT, Node takes this for a test within a test, and runs nothing.
-    env: { ...process.env, NODE_TEST_CONTEXT: undefined },
+    env: { NODE_TEST_CONTEXT: undefined },
     stdio: ['ignore', output, output],
-    detached: true,
+    signal,
+    graceMs: GRACE_MS,
   })
   closeSync(output)
-  await once(child, 'spawn')
-  const group = Number(child.pid)
-  /** @type {Result} */
-  const result = { printed: '', tap: '' }
-  running.set(group, result)
-
-  const late = setTimeout(() => {
-    result.failure = `not done after ${limitS} s`
-    endGroup(group)
-  }, limitS * 1000)
-  const [code] = await once(child, 'exit')
-  clearTimeout(late)
   const seconds = secondsSince(begun)
-  await endGroup(group)
-  running.delete(group)
-  result.printed = readFileSync(log, 'utf8')
-  if (existsSync(tap)) result.tap = readFileSync(tap, 'utf8')
-  rmSync(folder, { recursive: true })
-  // The signal's handler ends this process, and no other file may begin.
-  if (isInterrupted) await new Promise(() => {})
+  /** @type {Result} */
+  const result = { printed: readFileSync(log, 'utf8'), tap: existsSync(tap) ? readFileSync(tap, 'utf8') : '' }
+  await remove(folder)
 
+  if (signal.aborted) result.failure = `not done after ${limitS} s`
   result.failure ??= code === 0 ? unusedRow(file, result.tap) : 'failed'
   console.log(`${result.failure ? 'FAIL' : 'ok  '} ${seconds.padStart(6)} s  ${name} (${++ended}/${files.length})`)
   if (result.failure) console.log(`${result.printed}\n${result.failure}: ${name}\n`)
   else if (jobs === 1) console.log(result.printed)
   return result
-}
-
-/** Ends all processes of a group. SIGINT comes first, on which Playwright closes its browsers. @param {number} group */
-async function endGroup(group) {
-  /** False if the group is empty. @param {NodeJS.Signals | 0} signal */
-  const send = (signal) => {
-    try {
-      return process.kill(-group, signal)
-    } catch {
-      return false
-    }
-  }
-  if (!send('SIGINT')) return
-  const deadline = performance.now() + GRACE_MS
-  while (send(0) && performance.now() < deadline) await pause(20)
-  send('SIGKILL')
 }
 
 /**
@@ -219,13 +182,6 @@ function append(variable, lines) {
   return Boolean(file)
 }
 
-/** @param {string} variable @param {number} otherwise */
-function numberOf(variable, otherwise) {
-  const text = process.env[variable] || String(otherwise)
-  if (!/^[1-9]\d{0,5}$/.test(text)) refuse(`${variable} must be a whole number from 1 to 999999, not ${text}`)
-  return Number(text)
-}
-
 /** @param {number} begun */
 function secondsSince(begun) {
   return ((performance.now() - begun) / 1000).toFixed(1)
@@ -233,6 +189,5 @@ function secondsSince(begun) {
 
 /** @param {string} reason @returns {never} */
 function refuse(reason) {
-  console.error(`tabmq: ${reason}`)
-  process.exit(2)
+  throw new Failure(reason)
 }

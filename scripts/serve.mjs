@@ -1,4 +1,4 @@
-// A static web server for `make run` and the browser tests. `node scripts/serve.mjs` serves dist/ as it is, at PORT. It
+// A static web server for `npm start` and the browser tests. `node scripts/serve.mjs` serves dist/ as it is, at PORT. It
 // deliberately sends no COOP/COEP headers, and a strict CSP, so that a page that works here works on any static host.
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
@@ -132,14 +132,15 @@ export async function serve({ mounts, port = 0, reloads = false, headers, unavai
 }
 
 /**
- * Serves at the port in PORT, or 8080. If it can't, prints why and exits.
+ * Serves at the port in the script's argument, in PORT, or at 8080. If it can't, prints why and exits.
  * @param {string} command that the user gave @param {Parameters<typeof serve>[0]} options
  */
 export function serveAtPort(command, options) {
-  const port = process.env.PORT || '8080'
+  const argument = process.argv.slice(2).join(' ')
+  const port = argument.replace(/^--port[ =]/, '') || process.env.PORT || '8080'
   return serve({ ...options, port: Number(port) }).catch((/** @type {NodeJS.ErrnoException} */ error) => {
     const why = { EADDRINUSE: 'is taken', ERR_SOCKET_BAD_PORT: 'is not a number up to 65535' }[error.code ?? '']
-    console.error(`tabmq: port ${port} ${why ?? `is refused (${error.code})`}; choose another: PORT=8081 ${command}`)
+    console.error(`tabmq: port ${port} ${why ?? `is refused (${error.code})`}; choose another: ${command} 8081`)
     process.exit(1)
   })
 }
@@ -147,5 +148,5 @@ export function serveAtPort(command, options) {
 if (import.meta.url === pathToFileURL(process.argv[1]).href) {
   const mounts = { '/': fileURLToPath(new URL('../dist/', import.meta.url)) }
   const { url } = await serveAtPort('node scripts/serve.mjs', { mounts })
-  console.log(`tabmq is at ${url} (Ctrl-C stops it)`)
+  console.log(`tabmq is at ${url} (Ctrl+C stops it)`)
 }

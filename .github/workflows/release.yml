@@ -23,7 +23,7 @@ jobs:
         run: |
           version=v$(node -p 'require("./www/sdk/package.json").version')
           [ "$version" = "$GITHUB_REF_NAME" ] || { echo "::error::the tag is $GITHUB_REF_NAME, the package $version"; exit 1; }
-      - run: make build
+      - run: npm run build
       - name: Attach the tarball
         env:
           GH_TOKEN: ${{ github.token }}

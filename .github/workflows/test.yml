@@ -31,9 +31,9 @@ jobs:
             ~/.cache/tabmq
             ~/.cargo/registry
             target
-          key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'scripts/setup.sh') }}
+          key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'scripts/lib/tools.mjs') }}
       # Root installs only the system packages. The other tools go into folders that the tests must be able to write to.
-      - run: sudo scripts/setup.sh system
+      - run: sudo "$(command -v node)" scripts/setup.mjs system
         if: runner.os == 'Linux'
       - run: .ci/run
 
@@ -65,47 +65,36 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: '3.11'
-      - run: sudo scripts/setup.sh system
+      - run: sudo "$(command -v node)" scripts/setup.mjs system
         if: runner.os == 'Linux'
       - run: make setup
-      - run: scripts/test.sh ${{ matrix.steps }}
+      - run: npm test ${{ matrix.steps }}
 
-  # .ci/run tests only the release build. This is the quick build that the README's commands use.
-  quick:
-    runs-on: ubuntu-latest
-    timeout-minutes: 45
+  # The README's commands, each system's own shell, and the quick build, which .ci/run leaves out.
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - run: sudo scripts/setup.sh system
-      - run: make test
-      - uses: actions/upload-artifact@v7
-        with:
-          name: tarball
-          path: dist/tabmq.tgz
-
-  windows:
-    needs: quick
-    runs-on: windows-latest
-    timeout-minutes: 10
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-node@v7
-        with:
-          node-version: 24
-      - uses: actions/download-artifact@v7
-        with:
-          name: tarball
-          path: dist
+      - run: npm test
+      - run: cargo test --target wasm32-unknown-unknown
+      # Runs `npm start` in a new clone, until every part is served.
+      - run: node --test tests/scripts/clone.test.mjs
+      - run: npm run build
       - run: node --test tests/package/packed-command.test.mjs
 
   oldest-rust:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v7
-      - run: scripts/msrv.sh
+      - run: scripts/unix/msrv.sh
 
   licences:
     runs-on: ubuntu-latest

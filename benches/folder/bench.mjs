@@ -13,13 +13,13 @@ import { freePorts, start, stopAll } from '../kafka/servers.mjs'
 import { writeAndRead } from '../kafka/workload.js'
 
 const [BATCHES, WARM_UP] = [sized(1000, 25), sized(600, 1)]
-const KAFKA_TOOLS = fromRoot('scripts/kafka-tools.sh')
+const KAFKA_TOOLS = fromRoot('scripts/unix/kafka-tools.sh')
 
 /** @typedef {{ address: string, pid: number | undefined, ready: number }} Server `ready`: in ms */
 
 export function prepare() {
   // Downloads the jars.
-  if (shell('scripts/kafka-tools.sh --version') === 'SKIPPED')
+  if (shell('scripts/unix/kafka-tools.sh --version') === 'SKIPPED')
     throw new Skip('Apache Kafka needs a JDK 17 or later and Maven: install them.')
 }
 

@@ -23,7 +23,7 @@ const RANGE_MAX = 3
 export function prepare() {
   shell('node tests/support/kafkajs/build.mjs')
   // Downloads the jars.
-  if (shell('scripts/kafka-tools.sh --version') === 'SKIPPED')
+  if (shell('scripts/unix/kafka-tools.sh --version') === 'SKIPPED')
     throw new Skip('Apache Kafka needs a JDK 17 or later and Maven: install them.')
 }
 

@@ -67,7 +67,7 @@ export async function startApacheKafka(brokers, more = []) {
     ]
     const args = ['Broker.java', address.split(':')[1], await scratchFolder(), ...configs]
     // Instead of the script's flags for tools that run only briefly.
-    const printed = start(fromRoot('scripts/kafka-tools.sh'), args, { JAVA_FLAGS: '-Xms1g -Xmx1g -XX:+UseG1GC' })
+    const printed = start(fromRoot('scripts/unix/kafka-tools.sh'), args, { JAVA_FLAGS: '-Xms1g -Xmx1g -XX:+UseG1GC' })
     for (;;) {
       printed()
       const kafka = await connectKafka({ brokers: [address] }).catch(() => sleep(200))

@@ -23,7 +23,7 @@ const MILLION = sized(1_000_000, 5000)
 export function prepare() {
   if (shell('command -v micromamba >/dev/null || echo none') === 'none')
     throw new Skip('RabbitMQ is installed with micromamba: install that.')
-  shell('scripts/rabbitmq.sh')
+  shell('scripts/unix/rabbitmq.sh')
 }
 
 export async function measure() {

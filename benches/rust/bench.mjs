@@ -2,17 +2,14 @@
 //
 // Each API writes 200 batches of 1,000 records of 100 B, and reads them one at a time in a consumer group. They take
 // turns for 7 rounds after a warm-up round.
+import { buildExample } from '../../scripts/lib/wasm.mjs'
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { median, ratio, spread, whole } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'
-import { shell } from '../harness/tools.mjs'
 
 const RECORDS = 1000
 
-export function prepare() {
-  shell(`cargo build --quiet --release --target "$WASM" --example workload &&
-    "$(find_bindgen)" --target=web --out-dir=dist-test/bench-rust "\${CARGO_TARGET_DIR:-target}/$WASM/release/examples/workload.wasm"`)
-}
+export const prepare = () => buildExample('workload', 'release', 'dist-test/bench-rust')
 
 export async function measure() {
   const batches = sized(200, 3)

@@ -1,4 +1,4 @@
-//! `wasm-bindgen --target web`, with only the options that scripts/build-wasm.sh uses.
+//! `wasm-bindgen --target web`, with only the options that scripts/lib/wasm.mjs uses.
 
 use std::{env, error::Error};
 

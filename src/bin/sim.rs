@@ -12,7 +12,7 @@
 //! ```
 //!
 //! The last line but one has a digest of everything that happened. The same seeds give the same digest in every build.
-//! `scripts/hunt.sh` makes the fastest build.
+//! `scripts/unix/hunt.sh` makes the fastest build.
 
 #[cfg(feature = "hunt")]
 #[global_allocator]

@@ -4,6 +4,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { collectSources } from '../../docs-site/sources.mjs'
+import { STEPS, TIERS } from '../../scripts/lib/test-steps.mjs'
 import { ROOT, pagesIn, proseOf, read, sectionOf } from './pages.mjs'
 
 const PAGES = pagesIn('.')
@@ -87,16 +88,14 @@ test('each make target and each step of the tests that a page names exists', () 
     unknown(/(?:`|^ {4})make ([a-z-]+)/gm, (target) => targets.includes(target)),
     [],
   )
-  const script = read('scripts/test.sh')
-  const areSteps = (/** @type {string} */ steps) =>
-    steps.split(' ').every((step) => new RegExp(`^(step|tier)_${step}\\(\\)`, 'm').test(script))
-  assert.deepEqual(unknown(/scripts\/test\.sh ([a-z-]+(?: [a-z-]+)*)/g, areSteps), [])
+  const areSteps = (/** @type {string} */ steps) => steps.split(' ').every((step) => step in STEPS || step in TIERS)
+  assert.deepEqual(unknown(/(?:`|^ {4})npm test ([a-z-]+(?: [a-z-]+)*)/gm, areSteps), [])
 })
 
 test('the site begins with how to try and host the page, not with how to build it', () => {
   const [start] = collectSources().get('README.md').markdown.split('\n## ')
   assert.match(start, /#host-the-page/)
-  assert.doesNotMatch(start, /make (run|test)/)
+  assert.doesNotMatch(start, /npm (start|test)/)
 })
 
 test("the README's table has each page of docs/", () => {

@@ -1,4 +1,4 @@
-//! Runs the fuzz targets (`fuzz/`, `scripts/fuzz.sh`) with their seeds, with inputs that fuzzing has found, and with
+//! Runs the fuzz targets (`fuzz/`, `scripts/unix/fuzz.sh`) with their seeds, with inputs that fuzzing has found, and with
 //! random changes.
 
 use std::panic::catch_unwind;
@@ -142,7 +142,7 @@ fn selectors_are_read_or_refused() {
     drive("selectors", bodies::selectors::run, bodies::selectors::seeds(), 6000);
 }
 
-/// Writes the seeds for `scripts/fuzz.sh`, which sets the folder.
+/// Writes the seeds for `scripts/unix/fuzz.sh`, which sets the folder.
 #[test]
 fn seeds_are_written() {
     let Ok(folder) = std::env::var("TABMQ_FUZZ_SEEDS") else { return };

@@ -7,13 +7,14 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
+import { bareEnvironment } from '../support/bare-path.mjs'
 import { defer } from '../support/defer.mjs'
 import { repositoryIn } from '../support/repository.mjs'
 import { fromRoot } from '../support/root.mjs'
 
 const run = promisify(execFile)
 /** npm installs the clone's own dependencies too, and has them in its cache. */
-const ENV = { ...process.env, npm_config_prefer_offline: 'true', npm_config_audit: 'false' }
+const ENV = { npm_config_prefer_offline: 'true', npm_config_audit: 'false' }
 const PROGRAM = `
 import { createCluster } from 'tabmq'
 const cluster = await createCluster({ brokers: 1, profile: 'lab' })
@@ -67,7 +68,8 @@ test("npm finds the package's name, version and command in the repository's pack
 test('an install from a git URL has the files of the tarball, and they produce and consume', async (t) => {
   const { app, url } = await appAndRepository(t)
   const CARGO_TARGET_DIR = await copyOfCompiled(join(dirname(app), 'target'))
-  await run('npm', ['install', url, '--allow-git=root'], { cwd: app, env: { ...ENV, CARGO_TARGET_DIR } })
+  const env = { ...(await bareEnvironment(dirname(app))), ...ENV, CARGO_TARGET_DIR }
+  await run('npm', ['install', url, '--allow-git=root'], { cwd: app, env })
 
   const installed = await readdir(join(app, 'node_modules/tabmq'), { recursive: true, withFileTypes: true })
   const files = installed.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name))
@@ -85,7 +87,7 @@ test('without Rust the install fails with a sentence that says what to do', asyn
   const commands = join(app, 'commands')
   await mkdir(commands)
   await writeFile(join(commands, 'cargo'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })
-  const env = { ...ENV, PATH: commands + delimiter + process.env.PATH }
+  const env = { ...process.env, ...ENV, PATH: commands + delimiter + process.env.PATH }
   await assert.rejects(run('npm', ['install', url, '--allow-git=root'], { cwd: app, env }), ({ stderr }) => {
     assert.match(stderr, /Rust is needed to build tabmq: install it from https:\/\/rustup\.rs/)
     return true

@@ -1,4 +1,4 @@
-// `make run` serves the page before the queue server and the schema registry are built.
+// `npm start` serves the page before the queue server and the schema registry are built.
 import assert from 'node:assert/strict'
 import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -13,7 +13,7 @@ import { visit } from './views/message-tools.mjs'
 const SCRIPTS = { queues: 'amqp.js', registry: 'registry.js' }
 
 /**
- * Opens the site as `scripts/build.sh quick dist page` leaves it.
+ * Opens the site as `scripts/build.mjs quick dist page` leaves it.
  * @param {import('node:test').TestContext} t
  * @param {string} lang
  */

@@ -7,9 +7,9 @@ import { delimiter, join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
+import { chromium } from '../../scripts/lib/browsers.mjs'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium, until } from '../support/browser.mjs'
-import { findBrowsers } from '../support/find-browsers.mjs'
 import { repositoryIn } from '../support/repository.mjs'
 
 const TOOLS = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'tabmq/newest-bindgen')
@@ -82,15 +82,15 @@ test('the web example', async (t) => {
   })
 
   await t.test('passes its own wasm-bindgen-test', async () => {
-    const { CHROMIUM, CHROMEDRIVER } = findBrowsers()
+    const { browser, driver } = await chromium()
     await cp(fromRoot('webdriver.json'), join(app, 'webdriver.json'))
-    await replaceIn(join(app, 'webdriver.json'), '"goog:chromeOptions": {', `$& "binary": "${CHROMIUM}",`)
+    await replaceIn(join(app, 'webdriver.json'), '"goog:chromeOptions": {', `$& "binary": "${browser}",`)
     Object.assign(env, {
       WASM_BINDGEN_TEST_TIMEOUT: '600',
       WASM_BINDGEN_TEST_DRIVER_TIMEOUT: '60',
       GECKODRIVER: undefined,
     })
-    const flags = ['--headless', '--chrome', '--chromedriver', CHROMEDRIVER, '--release', '--mode', 'no-install']
+    const flags = ['--headless', '--chrome', '--chromedriver', driver, '--release', '--mode', 'no-install']
     assert.match((await run(app, 'wasm-pack', 'test', ...flags)).stdout, /1 passed/)
   })
 

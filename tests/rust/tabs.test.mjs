@@ -1,25 +1,21 @@
 // A Rust app with a `main` (app.rs) in several tabs. examples.test.mjs does the same with Trunk and wasm-pack.
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { promisify } from 'node:util'
 import { build, transform } from 'esbuild'
+import { buildExample } from '../../scripts/lib/wasm.mjs'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium, until } from '../support/browser.mjs'
 import { openAfterSleep, sleep } from '../support/sleep.mjs'
 
 const APP = fromRoot('dist-test/rust-app')
-const BUILD = `. scripts/env.sh; profile=\${TABMQ_TEST_PROFILE:-quick}
-  cargo build --quiet --profile $profile --target $WASM --example app &&
-  $(find_bindgen) --target=web --out-dir="$0" "\${CARGO_TARGET_DIR:-target}/$WASM/$profile/examples/app.wasm"`
 const GIVE = "globalThis.givenCluster = await (await import('/sdk/index.js')).createCluster({ name: 'shop' })"
 const OWN = `export const opened = (cluster) => void (globalThis.cluster = cluster)
   export const work = () => {}`
 const USES_PAGE = "customElements.define('shop-chart', class extends HTMLElement {})"
 
 async function buildApp() {
-  await promisify(execFile)('bash', ['-c', BUILD, APP], { cwd: fromRoot('') })
+  await buildExample('app', process.env.TABMQ_TEST_PROFILE || 'quick', APP)
   await writeFile(`${APP}/own.js`, OWN)
   await writeFile(`${APP}/own-element.js`, `${OWN}\n${USES_PAGE}`)
   const glue = (await readFile(`${APP}/app.js`, 'utf8')).replaceAll(/(?<=from .\.\/)own\.js/g, 'own-element.js')

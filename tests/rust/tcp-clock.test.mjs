@@ -18,7 +18,7 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
   if (clock == CLOCK_REALTIME && access("slept", F_OK) == 0) time->tv_sec += 8 * 3600;
   return result;
 }`
-const BUILD = `. scripts/env.sh; cargo build --quiet --example tcp &&
+const BUILD = `cargo build --quiet --example tcp &&
   cp "\${CARGO_TARGET_DIR:-target}/debug/examples/tcp" "$0" && cc -shared -fPIC -o "$0/clock.so" "$0/clock.c"`
 const skip = process.platform !== 'linux' && 'LD_PRELOAD works on Linux only'
 

@@ -1,4 +1,4 @@
-// The static server that `make run` and every browser test use.
+// The static server that `npm start` and every browser test use.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { mkdtemp, mkdir, rm, writeFile } from 'node:fs/promises'
@@ -82,18 +82,19 @@ test('until the page is built, a browser is told so and asks again', async (t) =
   assert.equal((await fetch(server.url)).status, 200)
 })
 
-test('make run and make dev refuse a port before they build', async (t) => {
+test('npm start and npm run dev refuse a port before they build', async (t) => {
   const { port } = new URL((await site(t)).url)
-  for (const [command, PORT, why] of [
-    ['run', port, 'is taken'],
-    ['dev', port, 'is taken'],
-    ['run', 'eighty', 'is not a number up to 65535'],
-  ]) {
-    const script = fromRoot(`scripts/${command}.mjs`)
-    await assert.rejects(promisify(execFile)(process.execPath, [script], { env: { ...process.env, PORT } }), {
+  for (const [script, args, PORT, why] of /** @type {const} */ ([
+    ['run', [], port, `${port} is taken; choose another: npm start`],
+    ['run', ['--port', port], '', `${port} is taken; choose another: npm start`],
+    ['dev', [port], '0', `${port} is taken; choose another: npm run dev`],
+    ['run', [], 'eighty', 'eighty is not a number up to 65535; choose another: npm start'],
+  ])) {
+    const command = [fromRoot(`scripts/${script}.mjs`), ...args]
+    await assert.rejects(promisify(execFile)(process.execPath, command, { env: { ...process.env, PORT } }), {
       code: 1,
       stdout: '',
-      stderr: `tabmq: port ${PORT} ${why}; choose another: PORT=8081 make ${command}\n`,
+      stderr: `tabmq: port ${why} 8081\n`,
     })
   }
 })

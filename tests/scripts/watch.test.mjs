@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { watchTree } from '../../scripts/watch.mjs'
+import { watchTree } from '../../scripts/lib/watch.mjs'
 import { defer, until } from '../support/browser.mjs'
 
 test('each save is seen, also of a file that an editor has replaced, and in a new folder', async (t) => {

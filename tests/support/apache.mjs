@@ -11,7 +11,7 @@ import { defer, freePorts, fromRoot } from './node.mjs'
 
 export { startManagedKafka } from './managed-kafka.mjs'
 
-export const SCRIPT = fromRoot('scripts/kafka-tools.sh')
+export const SCRIPT = fromRoot('scripts/unix/kafka-tools.sh')
 const SECURITY = 'org.apache.kafka.common.security'
 
 /**

@@ -124,7 +124,7 @@ function aclsOf(user, { allow, ...resource }) {
 /** Runs Managed.java, and waits until the cluster is up. @param {import('node:test').TestContext} t @param {number} port @param {string[]} args */
 async function launch(t, port, args) {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-kafka-'))
-  const child = spawn(fromRoot('scripts/kafka-tools.sh'), ['Managed.java', String(port), folder, ...args], {
+  const child = spawn(fromRoot('scripts/unix/kafka-tools.sh'), ['Managed.java', String(port), folder, ...args], {
     env: { JAVA_FLAGS, ...process.env, KAFKA_VERSION: undefined },
   })
   const closed = once(child, 'close')

@@ -17,7 +17,7 @@ export async function startRabbitMq(ports, { stomp = false } = {}) {
   const [stompPort, stompWsPort] = [managementPort + 3, managementPort + 4]
   const env = { ...process.env, ...(stomp && { STOMP_PORT: `${stompPort}`, WEB_STOMP_PORT: `${stompWsPort}` }) }
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-rabbitmq-'))
-  const [script, args] = [fromRoot('scripts/rabbitmq.sh'), [folder, `${port}`, `${managementPort}`]]
+  const [script, args] = [fromRoot('scripts/unix/rabbitmq.sh'), [folder, `${port}`, `${managementPort}`]]
   /** @type {() => Promise<void>} */ let kill
   async function start() {
     const child = spawn(script, args, { detached: true, env })

@@ -39,7 +39,7 @@ async function startXvfb() {
 /** The variables for a display and a new profile; undefined if the test is skipped. @param {TestContext} t */
 async function prepare(t) {
   if (process.platform !== 'linux') {
-    // scripts/test.sh allows this skip in CI by its last three words.
+    // scripts/test.mjs allows this skip in CI by its last three words.
     t.skip('WebKit is driven through WebKitGTK, which is on Linux only')
     return undefined
   }

@@ -1,5 +1,5 @@
 // `make compare`: runs one program with RabbitMQ and with tabmq. With UPDATE=1 it records RabbitMQ's answers anew.
-// No registry has the plugin for `x-delayed-message`. Without DELAYED_PLUGIN (see scripts/rabbitmq.sh), its recorded answers count.
+// No registry has the plugin for `x-delayed-message`. Without DELAYED_PLUGIN (see scripts/unix/rabbitmq.sh), its recorded answers count.
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'

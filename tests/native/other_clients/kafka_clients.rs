@@ -22,7 +22,7 @@ const CONFIGS: &[(&str, &str)] = &[
 
 /// What a program prints.
 fn run(program: &str, arguments: &[&str]) -> String {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/kafka-tools.sh");
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/unix/kafka-tools.sh");
     let output = Command::new(script).arg(program).args(arguments).output().expect("the script runs");
     let printed = String::from_utf8(output.stdout).expect("it prints text");
     assert!(

@@ -7,7 +7,7 @@ use tabmq::{Profile, TcpCluster};
 /// The output of a script in `tests/clients/kafka/python`.
 fn run(script: &str, bootstrap: &str) -> String {
     let root = env!("CARGO_MANIFEST_DIR");
-    let output = Command::new(format!("{root}/scripts/kafka-python.sh"))
+    let output = Command::new(format!("{root}/scripts/unix/kafka-python.sh"))
         .args([&format!("{root}/tests/clients/kafka/python/{script}"), bootstrap])
         .output()
         .expect("the script runs");

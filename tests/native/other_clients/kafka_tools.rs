@@ -31,7 +31,7 @@ struct Tools {
 
 impl Tools {
     fn start(bootstrap: &str) -> Tools {
-        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/kafka-tools.sh");
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/unix/kafka-tools.sh");
         let mut java = Command::new(script)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

@@ -1,5 +1,5 @@
 //! Tests the simulator itself: it finds each known bug (`src/base/mutation.rs`), when that is switched on, within the seeds that
-//! `simulation.rs` runs. `scripts/test.sh bugs`
+//! `simulation.rs` runs. `npm test bugs`
 
 use super::seeds;
 

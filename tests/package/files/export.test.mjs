@@ -177,7 +177,7 @@ test('kafka-python reads an export, and its indexes lead to every offset', { tim
     await writeFile(join(folder, path), Buffer.from(base64, 'base64'))
   }
   const { stdout, stderr } = await promisify(execFile)(
-    fromRoot('scripts/kafka-python.sh'),
+    fromRoot('scripts/unix/kafka-python.sh'),
     [fromRoot('tests/clients/kafka/python/read_topic.py'), folder],
     { maxBuffer: 1 << 28, timeout: 200_000 },
   )

@@ -1,4 +1,4 @@
-// The main uses of the package, without a test runner, so that Bun and Deno run them, too: `scripts/test.sh runtimes`.
+// The main uses of the package, without a test runner, so that Bun and Deno run them, too: `npm test runtimes`.
 import assert from 'node:assert/strict'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { connectKafka, createCluster } from '../../../dist/sdk/node.js'

@@ -88,7 +88,7 @@ test('kafka-python works as with any other broker', async (t) => {
   const cluster = await open(t)
   const brokers = await cluster.listen()
   const run = promisify(execFile)
-  const { stdout, stderr } = await run(fromRoot('scripts/kafka-python.sh'), [
+  const { stdout, stderr } = await run(fromRoot('scripts/unix/kafka-python.sh'), [
     fromRoot('tests/clients/kafka/python/clients.py'),
     brokers.join(),
   ])

@@ -57,7 +57,7 @@ test('kafkajs and kafka-python use the cluster in a tab; a reload disconnects th
   await until('both records are read outside', () => seen.length === 2)
 
   const python = [fromRoot('tests/clients/kafka/python/clients.py'), brokers.join()]
-  const { stdout, stderr } = await promisify(execFile)(fromRoot('scripts/kafka-python.sh'), python)
+  const { stdout, stderr } = await promisify(execFile)(fromRoot('scripts/unix/kafka-python.sh'), python)
   const hasPython = stdout !== 'SKIPPED\n'
   if (hasPython) assert.match(stdout, /produced 2000\nconsumed 2000 the same\ncommitted 2000 of 2000\n/)
 

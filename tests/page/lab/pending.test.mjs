@@ -1,4 +1,4 @@
-// `make run` serves the page before the Lab's wasm is built.
+// `npm start` serves the page before the Lab's wasm is built.
 import assert from 'node:assert/strict'
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { defer, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { wording } from './tools.mjs'
 
-/** The site as `scripts/build.sh quick dist page` leaves it. @param {import('node:test').TestContext} t */
+/** The site as `scripts/build.mjs quick dist page` leaves it. @param {import('node:test').TestContext} t */
 async function withoutLab(t, locale = 'en') {
   const lab = await mkdtemp(join(tmpdir(), 'tabmq-lab-'))
   defer(t, () => rm(lab, { recursive: true }))

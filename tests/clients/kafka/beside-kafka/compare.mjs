@@ -27,7 +27,7 @@ import { tools } from './tools.mjs'
 
 const HERE = fileURLToPath(new URL('.', import.meta.url))
 const OUT = join(HERE, '../../../../target/beside-kafka')
-const PYTHON_SCRIPT = fromRoot('scripts/kafka-python.sh')
+const PYTHON_SCRIPT = fromRoot('scripts/unix/kafka-python.sh')
 const SEGMENT = '00000000000000000000.log'
 /** One broker, and short waits. */
 const CONFIG = {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Clients whose own tests no registry has. Each writes a record to the broker at $BROKER, and reads it in a group. For suites.test.mjs.
-. "$(dirname "$0")/../../../../scripts/env.sh"
-tools=$ROOT/scripts/kafka-tools.sh
+. "$(dirname "$0")/../../../../scripts/unix/env.sh"
+tools=$ROOT/scripts/unix/kafka-tools.sh
 
 with_kcat() {
   echo hello | kcat -b "$BROKER" -P -t kcat && time_limit 60 kcat -b "$BROKER" -X auto.offset.reset=earliest -c 1 -G kcat kcat

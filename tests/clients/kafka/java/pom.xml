@@ -1,4 +1,4 @@
-<!-- The jars of Kafka's command line tools and of its broker, for scripts/kafka-tools.sh to copy. -->
+<!-- The jars of Kafka's command line tools and of its broker, for scripts/unix/kafka-tools.sh to copy. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>tabmq</groupId>

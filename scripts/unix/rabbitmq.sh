@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs RabbitMQ, to compare tabmq with it: scripts/rabbitmq.sh FOLDER AMQP_PORT MANAGEMENT_PORT. It listens on 127.0.0.1, and Erlang takes
+# Runs RabbitMQ, to compare tabmq with it: scripts/unix/rabbitmq.sh FOLDER AMQP_PORT MANAGEMENT_PORT. It listens on 127.0.0.1, and Erlang takes
 # the two ports after the last. Without arguments it only installs RabbitMQ, from conda-forge into ~/.cache/tabmq. Further arguments
 # are a command of rabbitmqctl for that server. DELAYED_PLUGIN may name a folder with the plugin for `x-delayed-message`.
 # STOMP_PORT and WEB_STOMP_PORT enable the STOMP plugins on these ports. MORE_PLUGINS is a comma-separated list of further plugins.

@@ -27,6 +27,6 @@ RUSTC=/usr/bin/rustc RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR=target /usr/bin/cargo bu
 mkdir -p "$lib"
 cd target/wasm32-unknown-unknown/release/deps
 rm -f libonly_std*
-# libtest is copied last, because env.sh takes it as a sign that the library is complete.
+# libtest is copied last, because scripts/lib/rust.mjs takes it as a sign that the library is complete.
 find . \( -name '*.rlib' -o -name '*.rmeta' \) ! -name 'libtest-*' -exec cp {} "$lib/" \;
 cp libtest-* "$lib/"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fuzzes the decoders of foreign bytes, and a running broker: scripts/fuzz.sh [minutes per target, default 10] [targets, default all]
+# Fuzzes the decoders of foreign bytes, and a running broker: scripts/unix/fuzz.sh [minutes per target, default 10] [targets, default all]
 # The targets are in fuzz/targets. Failing inputs go to fuzz/found/<target>, from where tests/native/fuzz_targets_hold.rs runs them again.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"

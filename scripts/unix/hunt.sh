@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the fastest build of the simulator, for the longest runs: scripts/hunt.sh --first 1 --seeds 100000
+# Runs the fastest build of the simulator, for the longest runs: scripts/unix/hunt.sh --first 1 --seeds 100000
 #
 # It uses the profile `hunt`, a faster allocator and this machine's instruction set. If there is an llvm-profdata that matches the
 # compiler (rustup component llvm-tools, Debian's llvm-NN, or conda-forge's llvm-tools), it also uses profile-guided optimization. Together
@@ -12,8 +12,8 @@ rustc=$(rustc -vV)
 host=$(sed -n 's/^host: //p' <<<"$rustc")
 llvm=$(sed -n 's/^LLVM version: \([0-9]*\).*/\1/p' <<<"$rustc")
 sysroot=$(rustc --print sysroot)
-profdata=$(first_of "$sysroot/lib/rustlib/$host/bin/llvm-profdata" "llvm-profdata-$llvm" \
-  "/usr/lib/llvm-$llvm/bin/llvm-profdata") || profdata=
+profdata=$(command -v "$sysroot/lib/rustlib/$host/bin/llvm-profdata" || command -v "llvm-profdata-$llvm" ||
+  command -v "/usr/lib/llvm-$llvm/bin/llvm-profdata") || profdata=
 
 # build FOLDER FLAG: the two builds use different folders, so that they don't rebuild each other's output
 build() {

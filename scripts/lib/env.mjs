@@ -1,0 +1,80 @@
+// The folders and the programs that the scripts use. Importing this puts the project's own tools first on the PATH.
+import { spawnSync } from 'node:child_process'
+import { accessSync, constants, statSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { delimiter, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+export const ROOT = fileURLToPath(new URL('../../', import.meta.url))
+export const TARGET = resolve(ROOT, process.env.CARGO_TARGET_DIR || 'target')
+export const CACHE = resolve(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'tabmq')
+export const BIN = join(CACHE, 'bin')
+export const WASM = 'wasm32-unknown-unknown'
+export const IS_WINDOWS = process.platform === 'win32'
+export const EXE = IS_WINDOWS ? '.exe' : ''
+
+const folders = () => (process.env.PATH ?? '').split(delimiter).filter(Boolean)
+if (!folders().includes(BIN)) process.env.PATH = [BIN, ...folders()].join(delimiter)
+
+/** An error whose message tells the user all that they need. */
+export class Failure extends Error {}
+
+/** @param {string} text */
+export const say = (text) => console.error(`tabmq: ${text}`)
+
+/** @param {string} path */
+function isProgram(path) {
+  try {
+    accessSync(path, constants.X_OK)
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}
+
+/**
+ * The installed programs among these, in their order.
+ * @param {string[]} names each a path, or a name on the PATH
+ */
+export const findAll = (names) =>
+  names
+    .flatMap((name) => (/[\\/]/.test(name) ? [resolve(name)] : folders().map((folder) => join(folder, name + EXE))))
+    .filter(isProgram)
+
+/**
+ * The path of the first installed program among these, or ''.
+ * @param {string[]} names
+ */
+export const find = (...names) => findAll(names)[0] ?? ''
+
+/**
+ * What a brief command prints, or '' if it fails.
+ * @param {string[]} command
+ */
+export function outputOf([program, ...args], env = {}) {
+  const { status, stdout } = spawnSync(program, args, {
+    cwd: ROOT,
+    env: { ...process.env, ...env },
+    encoding: 'utf8',
+    timeout: 60_000,
+  })
+  return status === 0 ? stdout.trim() : ''
+}
+
+/**
+ * The version that a program reports, or ''.
+ * @param {string} program
+ */
+export const versionOf = (program) => /\d+(\.\d+)+/.exec(outputOf([program, '--version']))?.[0] ?? ''
+
+/**
+ * A whole number from the environment.
+ * @param {string} variable
+ * @param {number} otherwise
+ */
+export function numberOf(variable, otherwise) {
+  const text = process.env[variable] || String(otherwise)
+  if (!/^[1-9]\d{0,5}$/.test(text))
+    throw new Failure(`${variable} must be a whole number from 1 to 999999, not ${text}`)
+  return Number(text)
+}

@@ -1,0 +1,84 @@
+// Compiles the wasm files. The queue server, the schema registry and the Lab have their own, which load only when they are used.
+import { statSync } from 'node:fs'
+import { copyFile, mkdir, readdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { TARGET, WASM } from './env.mjs'
+import { locked, move, remove } from './files.mjs'
+import { npmPackages } from './npm.mjs'
+import { run, runQuietly } from './processes.mjs'
+import { rust } from './rust.mjs'
+import { bindgen } from './tools.mjs'
+
+export const MODULES = {
+  engine: { title: 'the engine', crate: 'tabmq-web', name: 'tabmq' },
+  queues: { title: 'the queue server', crate: 'tabmq-queue-web', name: 'queues' },
+  lab: { title: 'the Lab', crate: 'tabmq-lab', name: 'lab' },
+  registry: { title: 'the schema registry', crate: 'tabmq-registry', name: 'schemas' },
+}
+
+/** Merges the crates' copies of generic functions, groups similar ones for gzip, and drops their names. */
+const OPTIMIZE = ['--duplicate-function-elimination', '--reorder-functions-by-name', '--strip-producers']
+
+/** @param {string} path */
+const changedAt = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
+
+/**
+ * Compiles a wasm file, and copies it with its glue into a folder.
+ * @param {keyof typeof MODULES} module
+ * @param {string} profile
+ * @param {string} out
+ */
+export async function buildWasm(module, profile, out) {
+  const { title, crate, name } = MODULES[module]
+  const compile = [
+    'cargo',
+    'rustc',
+    '-p',
+    crate,
+    '--profile',
+    profile,
+    '--target',
+    WASM,
+    '--lib',
+    '--crate-type=cdylib',
+  ]
+  // The other tools are not needed before cargo is done.
+  const [tool] = await Promise.all([bindgen(), npmPackages(), run(compile, { what: `compiling ${title}` })])
+
+  const stem = join(TARGET, WASM, profile, crate.replaceAll('-', '_'))
+  const compiled = `${stem}.wasm`
+  const bound = `${stem}-bound`
+  async function bind() {
+    await remove(bound)
+    const options = module === 'lab' ? [] : ['--omit-default-module-path']
+    await run([tool, '--target=web', ...options, `--out-dir=${bound}`, `--out-name=${name}`, compiled])
+    const wasm = join(bound, `${name}_bg.wasm`)
+    if (profile === 'release')
+      await run(['node', 'node_modules/binaryen/bin/wasm-opt', ...OPTIMIZE, wasm, '--output', wasm])
+    await writeFile(join(bound, '.done'), '')
+  }
+  await locked(bound, async () => {
+    const inputs = [compiled, fileURLToPath(import.meta.url)]
+    if (inputs.some((input) => changedAt(input) >= changedAt(join(bound, '.done')))) await bind()
+    await mkdir(out, { recursive: true })
+    for (const file of await readdir(bound))
+      if (/\.(wasm|ts)$/.test(file)) await copyFile(join(bound, file), join(out, file))
+    // A page that is being served loads the glue first, so that comes last, and in one step.
+    await copyFile(join(bound, `${name}.js`), join(out, `${name}.next`))
+    await move(join(out, `${name}.next`), join(out, `${name}.js`))
+  })
+}
+
+/**
+ * Compiles one of Cargo.toml's examples, and writes it with its glue into a folder.
+ * @param {string} name
+ * @param {string} profile
+ * @param {string} out
+ */
+export async function buildExample(name, profile, out) {
+  await rust()
+  await runQuietly(['cargo', 'build', '--profile', profile, '--target', WASM, '--example', name])
+  const compiled = join(TARGET, WASM, profile, 'examples', `${name}.wasm`)
+  await runQuietly([await bindgen(), '--target=web', `--out-dir=${out}`, compiled])
+}

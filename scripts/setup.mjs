@@ -1,0 +1,42 @@
+// Installs tools ahead of their use: `node scripts/setup.mjs NAME...`. It is silent if none is missing.
+import { PACKAGES, chromium, firefox } from './lib/browsers.mjs'
+import { Failure, say } from './lib/env.mjs'
+import { npmPackages } from './lib/npm.mjs'
+import { main } from './lib/processes.mjs'
+import { rust, rustLinters } from './lib/rust.mjs'
+import { systemPackages } from './lib/system.mjs'
+import { SHELLCHECK, bindgen, geckodriver, kcat, ruff, shellcheck, testRunner, trunk, wasmPack } from './lib/tools.mjs'
+
+/** Writes nothing to the home folder or the repository, so that it can run with sudo. */
+const system = () => systemPackages(SHELLCHECK, ...Object.values(PACKAGES))
+
+/** Everything for `make test-more`. What may need the user comes before what takes minutes. */
+async function more() {
+  await rust()
+  await shellcheck()
+  await system()
+  for (const install of [rustLinters, npmPackages, chromium, bindgen, testRunner, firefox, trunk]) await install()
+  // The tests list its lints as skipped.
+  await ruff().catch((error) => say(error.message))
+}
+
+/** @type {Record<string, () => Promise<unknown>>} */
+const INSTALLS = {
+  more,
+  system,
+  bindgen,
+  chromium,
+  geckodriver,
+  kcat,
+  ruff,
+  shellcheck,
+  trunk,
+  'wasm-pack': wasmPack,
+}
+
+await main(async () => {
+  const names = process.argv.slice(2)
+  if (names.length === 0 || !names.every((name) => Object.hasOwn(INSTALLS, name)))
+    throw new Failure(`usage: node scripts/setup.mjs ${Object.keys(INSTALLS).join('|')}...`)
+  for (const name of names) await INSTALLS[name]()
+})
