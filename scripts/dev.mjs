@@ -3,7 +3,7 @@
 import { watch } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT, say } from './lib/env.mjs'
-import { buildPart, followWithDocs, followWithParts, giveUp } from './lib/follow.mjs'
+import { buildForChanges, buildPart, followWithDocs, followWithParts, giveUp } from './lib/follow.mjs'
 import { exitCodeOf, main } from './lib/processes.mjs'
 import { checkNodeAndRust } from './lib/rust.mjs'
 import { watchTree } from './lib/watch.mjs'
@@ -12,7 +12,7 @@ import { serveAtPort } from './serve.mjs'
 /** Editors write a file in several steps. This long after the first one, in ms, the file is complete. */
 const SETTLED_MS = 100
 
-process.env.TABMQ_DEBUG_JS = '1'
+buildForChanges()
 const site = join(ROOT, 'dist-dev')
 let unavailable = 'tabmq is being built; the terminal shows how far it is.\n'
 const { url, reload } = await serveAtPort('npm run dev', {

@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Failure, IS_WINDOWS, ROOT, TARGET } from './lib/env.mjs'
-import { buildPart, giveUp } from './lib/follow.mjs'
+import { buildForChanges, buildPart, giveUp } from './lib/follow.mjs'
 import { main, run } from './lib/processes.mjs'
 
 const { TRUNK_STAGING_DIR: stage, TRUNK_DIST_DIR: site = '', TRUNK_PROFILE } = process.env
@@ -30,7 +30,7 @@ await main(async () => {
 
   if (profile === 'release' || !isServed) await run(['node', 'scripts/build.mjs', profile, stage])
   else {
-    process.env.TABMQ_DEBUG_JS = '1'
+    buildForChanges()
     if (!(await buildPart(stage, 'page'))) {
       // Trunk goes on serving the last page, which may be waiting for a part.
       giveUp(site)

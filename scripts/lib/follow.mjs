@@ -8,6 +8,13 @@ import { MODULES } from './wasm.mjs'
 /** The wasm files that follow the page, in their order. */
 const PARTS = /** @type {const} */ (['queues', 'lab', 'registry'])
 
+/** Makes this process's builds fit for a developer: they have source maps, and compile each change to Rust sooner. */
+export function buildForChanges() {
+  process.env.TABMQ_DEBUG_JS = '1'
+  process.env.CARGO_PROFILE_QUICK_INCREMENTAL ??= 'true'
+  process.env.CARGO_PROFILE_QUICK_CODEGEN_UNITS ??= '256'
+}
+
 /**
  * @param {string} site its absolute path
  * @param {string} part of build.mjs
