@@ -1,13 +1,14 @@
-// Follows the steps of docs/start/playground.md.
+// Follows the steps of docs/start/playground.md and systems.md.
 import assert from 'node:assert/strict'
-import { readFile, readdir } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { test } from 'node:test'
 import en from '../../www/js/i18n/en.js'
 import { CAFE } from '../../www/js/queues/cafe.js'
+import { read } from '../docs/pages.mjs'
 import { MOTION, fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { becomes, ready, says } from '../support/page.mjs'
 
-const text = await readFile(fromRoot('docs/start/playground.md'), 'utf8')
+const text = read('docs/start/playground.md') + read('docs/start/systems.md')
 const labels = [...text.matchAll(/\*\*([^*]+)\*\*/g)].map(([, label]) => label.replace(/\s+/g, ' '))
 
 test('each label that the first visit names is on the page under that name', async () => {

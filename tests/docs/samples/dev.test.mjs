@@ -5,6 +5,8 @@ import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { FIGURES, SUBJECTS } from '../../../www/js/lab/commands.js'
+import { setLanguage } from '../../../www/js/i18n/index.js'
+import { systemsOf } from '../../../www/js/presets/systems.js'
 import { lab, offered } from '../../page/lab/wasm.mjs'
 import { fromRoot } from '../../support/root.mjs'
 import { read, samplesOf } from '../pages.mjs'
@@ -46,6 +48,13 @@ test("the lessons' guide names each Kafka command, field and figure of the edito
   const names = [...commands, ...fields, ...FIGURES]
   const missing = names.filter((name) => !new RegExp(`\`"?${name}\\b`).test(GUIDE))
   assert.deepEqual(missing, [])
+})
+
+// tests/page/views/handlers.test.mjs runs that preset, and the page's first sample.
+test("the sample of a join is its preset's handler", async () => {
+  await setLanguage('en')
+  const { services } = systemsOf('kafka').find(({ id }) => id === 'join').scenario
+  assert.equal(samplesOf('docs/start/systems.md')[1].trim(), services.find(({ name }) => name === 'matcher').handler)
 })
 
 test("the limits' sample sends a record that the default limit refuses", async () => {

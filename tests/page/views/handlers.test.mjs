@@ -75,7 +75,7 @@ test('a handler keeps its state, and its errors have their lines', { timeout: 12
   await send(1)
   await becomes(async () => (await system.stateOf('counter')).forgottenKeys, 4)
 
-  const [handler] = samplesOf('docs/start/playground.md')
+  const [handler] = samplesOf('docs/start/systems.md')
   const [orders, outputs] = [[{ name: 'orders' }], [{ name: 'review' }, { name: 'approved' }]]
   await edit(page, 'kafka', { name: 'router', inputs: orders, outputs })
   await submit(page, { handler })
