@@ -125,24 +125,26 @@ test('the outbox sends an order, and sends it again after the server has refused
   assert.deepEqual(posted, ['two apples', 'two apples'])
 })
 
-test('a job is uploaded after a retry, and a Web Worker makes a thumbnail', LIMIT, async (t) => {
+test('a job is uploaded after a retry, and so is the thumbnail that a Web Worker makes', LIMIT, async (t) => {
   // tests/package/bundlers/photos.test.mjs builds with the last sample's settings.
-  const [add, progress, retry, worker] = samplesOf('docs/browser/jobs.md')
-  const lend = samplesOf('docs/browser/tabs.md')[1].replace('orders.js', 'thumbnails.js')
+  const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
   const main = `let status = 503
-    const fetch = async (url, { body }) => (console.log(status, await body.text()), new Response('', { status }))
+    const contentOf = (file) =>
+      file.type ? createImageBitmap(file).then(({ width, height }) => width + 'x' + height) : file.text()
+    const fetch = async (url, { body }) => (console.log(status, await contentOf(body)), new Response('', { status }))
     ${add.replace('backoff: 1000', 'backoff: 1')}${progress}
     await new Promise((resolve) => uploads.subscribe(({ failed }) => failed && resolve()))
     console.log(document.title)
     status = 200
     ${retry}${lend}
-    worker.onmessage = ({ data }) => console.log(data.width, data.height)
+   
     const { canvas } = new OffscreenCanvas(400, 300).getContext('2d')
-    await (await openJobs(cluster, 'thumbnails')).add({ file: await canvas.convertToBlob() })`
+    thumbnails.on('done', () => (stopWorker(), console.log('stopped')))
+    await thumbnails.add({ file: await canvas.convertToBlob() })`
   const withUrls = (/** @type {string} */ code) =>
     code.replace(/'tabmq(?:\/(\w+))?'/g, (_, name = 'index') => `'./node_modules/tabmq/${name}.js'`)
   const { printed } = await openApp(t, { 'main.js': withUrls(main), 'thumbnails.js': withUrls(worker) })
-  for (const line of ['0 to upload, 1 failed', '200 a picture', '200 150']) await prints(printed, line)
+  for (const line of ['0 to upload, 1 failed', '200 a picture', '200 200x150', 'stopped']) await prints(printed, line)
 })
 
 test('the devtools open on Traffic', LIMIT, async (t) => {
