@@ -55,10 +55,7 @@ test("the first samples for Kafka's and RabbitMQ's clients send and receive", LI
 })
 
 test('the sample for AMQP 1.0 sends and receives', LIMIT, async (t) => {
-  const cluster = await open(t, ONE_BROKER)
-  const definitions = { queues: [{ name: 'orders', vhost: '/', durable: true }] }
-  const { amqpUrl } = await cluster.listen({ amqpPort: 0, definitions })
-  const printed = await run(t, sampleWith(RABBITMQ, 'rhea.connect'), { amqpUrl })
+  const printed = await run(t, sampleWith(RABBITMQ, 'rhea.connect'))
   await until('the message is printed', () => printed.includes('a desk'))
 })
 
