@@ -137,7 +137,6 @@ test('a job is uploaded after a retry, and so is the thumbnail that a Web Worker
     console.log(document.title)
     status = 200
     ${retry}${lend}
-   
     const { canvas } = new OffscreenCanvas(400, 300).getContext('2d')
     thumbnails.on('done', () => (stopWorker(), console.log('stopped')))
     await thumbnails.add({ file: await canvas.convertToBlob() })`
