@@ -14,14 +14,22 @@ const UPDATE = 'UPDATE_DOCS=1 node --test tests/docs/cli.test.mjs'
 const MARK = `<!-- Generated from here on: ${UPDATE} -->\n`
 const COMMANDS = Object.entries({ '': CLUSTER, ...CLUSTER.commands })
 
+const CLUSTER_ROWS = sectionsOf(CLUSTER).flatMap(({ rows }) => rows.map(String))
+
 /** @param {[string, import('../../www/sdk/node/cli/help.js').Command]} entry */
 function markdownOf([name, command]) {
-  const tables = sectionsOf(command).map(({ heading, rows }) =>
-    [`| ${heading} | Description |`, '| --- | --- |', ...rows.map(([term, text]) => `| \`${term}\` | ${text} |`)].join(
-      '\n',
-    ),
-  )
-  const parts = [`## tabmq ${name}`.trim(), command.summary, `    ${command.usage}`, command.details, ...tables]
+  const isShared = (/** @type {string[]} */ row) => name && row[0].startsWith('--') && CLUSTER_ROWS.includes(String(row))
+  const sections = sectionsOf(command)
+  const tables = sections.flatMap(({ heading, rows }) => {
+    const lines = rows.filter((row) => !isShared(row)).map(([term, text]) => `| \`${term}\` | ${text} |`)
+    return lines.length > 0 ? [[`| ${heading} | Description |`, '| --- | --- |', ...lines].join('\n')] : []
+  })
+  const shared = sections
+    .flatMap(({ rows }) => rows.filter(isShared))
+    .map(([term]) => `\`${/^[\w-]+/.exec(term)}\``)
+    .filter((flag) => flag !== '`--help`')
+  const same = shared.length > 0 ? [`These flags work [as above](#tabmq): ${shared.join(', ')}.`] : []
+  const parts = [`## tabmq ${name}`.trim(), command.summary, `    ${command.usage}`, command.details, ...same, ...tables]
   return `\n${parts.join('\n\n')}\n`
 }
 
