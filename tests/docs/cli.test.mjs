@@ -18,7 +18,8 @@ const CLUSTER_ROWS = sectionsOf(CLUSTER).flatMap(({ rows }) => rows.map(String))
 
 /** @param {[string, import('../../www/sdk/node/cli/help.js').Command]} entry */
 function markdownOf([name, command]) {
-  const isShared = (/** @type {string[]} */ row) => name && row[0].startsWith('--') && CLUSTER_ROWS.includes(String(row))
+  const isShared = (/** @type {string[]} */ row) =>
+    name && row[0].startsWith('--') && CLUSTER_ROWS.includes(String(row))
   const sections = sectionsOf(command)
   const tables = sections.flatMap(({ heading, rows }) => {
     const lines = rows.filter((row) => !isShared(row)).map(([term, text]) => `| \`${term}\` | ${text} |`)
@@ -29,7 +30,14 @@ function markdownOf([name, command]) {
     .map(([term]) => `\`${/^[\w-]+/.exec(term)}\``)
     .filter((flag) => flag !== '`--help`')
   const same = shared.length > 0 ? [`These flags work [as above](#tabmq): ${shared.join(', ')}.`] : []
-  const parts = [`## tabmq ${name}`.trim(), command.summary, `    ${command.usage}`, command.details, ...same, ...tables]
+  const parts = [
+    `## tabmq ${name}`.trim(),
+    command.summary,
+    `    ${command.usage}`,
+    command.details,
+    ...same,
+    ...tables,
+  ]
   return `\n${parts.join('\n\n')}\n`
 }
 
