@@ -5,7 +5,7 @@ import { cp, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ROOT, TARGET } from './env.mjs'
 import { locked, move, remove } from './files.mjs'
-import { npmPackages } from './npm.mjs'
+import { installIn } from './npm.mjs'
 import { run, runQuietly } from './processes.mjs'
 
 const cwd = join(ROOT, 'docs-site')
@@ -13,7 +13,7 @@ const cwd = join(ROOT, 'docs-site')
 const KEPT = join(TARGET, 'docs-site')
 const DOCS = join(KEPT, 'docs')
 
-export const docsGenerator = () => npmPackages(cwd, 'the docs generator')
+export const docsGenerator = () => installIn(cwd, 'the docs generator')
 
 async function generate() {
   await docsGenerator()

@@ -44,7 +44,7 @@ export async function locked(subject, work) {
   for (let tries = 0; ; tries++) {
     const lock = await tryLock(folder)
     if ('release' in lock) return work().finally(lock.release)
-    if (tries === 4) say(`waiting for another command, which writes to ${subject}`)
+    if (tries === 4) say(`waiting until ${subject} is free`)
     // Two that try at the same moment both give way.
     await pause(250 + Math.random() * 250)
   }

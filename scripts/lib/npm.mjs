@@ -8,12 +8,11 @@ import { run } from './processes.mjs'
 
 /**
  * Installs what a folder's package-lock.json lists, unless that is done.
- * @param {string} [folder]
- * @param {string} [name] for messages
+ * @param {string} folder
+ * @param {string} name for messages
  */
-export async function npmPackages(folder = ROOT, name = 'the npm packages') {
+export async function installIn(folder, name) {
   const modules = join(folder, 'node_modules')
-  if (folder === ROOT && process.env.TABMQ_NPM_READY === '1') return
   // `npm ci` would empty the folder that a link points to.
   if (lstatSync(modules, { throwIfNoEntry: false })?.isSymbolicLink()) return
   const stamp = join(modules, '.tabmq-lock')
@@ -29,3 +28,8 @@ export async function npmPackages(folder = ROOT, name = 'the npm packages') {
     await writeFile(stamp, wanted)
   })
 }
+
+/** npm has installed them itself for an install from git. */
+let installed = process.env.TABMQ_NPM_READY === '1' ? Promise.resolve() : undefined
+
+export const npmPackages = () => (installed ??= installIn(ROOT, 'the npm packages'))

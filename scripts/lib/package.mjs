@@ -10,7 +10,8 @@ import { MODULES, buildWasm } from './wasm.mjs'
 
 const SOURCES = join(ROOT, 'www/sdk')
 /** Among the examples. */
-const NOT_PACKED = /^(rust-.*|node_modules|venv|dist|\.angular|\.next|__pycache__|\.pytest_cache|package-lock\.json)$/
+const NOT_PACKED =
+  /^rust-|\.rs$|^(node_modules|venv|dist|\.angular|\.next|__pycache__|\.pytest_cache|package-lock\.json)$/
 
 /** @param {string} out */
 async function writeTypes(out) {

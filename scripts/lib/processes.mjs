@@ -135,9 +135,12 @@ export async function runQuietly(command, options) {
  * Ends the running commands, and then this process.
  * @param {number} code
  */
-export async function exit(code) {
+async function exit(code) {
   isExiting = true
   await Promise.all([...running].map((end) => end()))
+  // On macOS, output to a pipe may not have been written yet.
+  const written = [process.stdout, process.stderr].map((stream) => new Promise((done) => stream.write('', done)))
+  await Promise.race([Promise.all(written), pause(1000)])
   process.exit(code)
 }
 

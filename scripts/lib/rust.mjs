@@ -49,7 +49,7 @@ async function useDebianRust() {
 export async function rust() {
   checkNodeAndRust()
   if (chooseToolchain()) return
-  await locked(`Rust's ${WASM} target`, async () => {
+  await locked('rustup', async () => {
     if (!chooseToolchain() && find('rustup')) {
       const what = `adding the ${WASM} target to Rust`
       say(what)
@@ -62,7 +62,7 @@ export async function rust() {
 
 export async function rustLinters() {
   if (outputOf(['cargo', 'clippy', '--version']) && outputOf(['cargo', 'fmt', '--version'])) return
-  await locked("Rust's components", () =>
+  await locked('rustup', () =>
     run(['rustup', 'component', 'add', 'clippy', 'rustfmt'], { what: 'adding clippy and rustfmt to Rust' }),
   )
 }

@@ -38,7 +38,7 @@ function commandFor(packages) {
 export async function systemPackages(...packages) {
   const missing = () => packages.filter(({ isInstalled }) => !isInstalled())
   if (missing().length === 0) return
-  await locked("the system's packages", async () => {
+  await locked("the system's package manager", async () => {
     const names = missing()
       .map(({ name }) => name)
       .join(', ')
