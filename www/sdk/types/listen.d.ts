@@ -18,8 +18,8 @@ export interface ListenOptions {
   /** The port of broker 1; broker 2 gets the next one, and so on. Default 0: any free ports. */
   port?: number
   /**
-   * The address to listen on. Default '127.0.0.1', which only programs on this machine can reach. '0.0.0.0' means all
-   * addresses; a client is told the one that it has used.
+   * The address to listen on. Default '127.0.0.1' with ::1, which only programs on this machine can reach. '0.0.0.0'
+   * means all addresses; a client is told the one that it has used.
    */
   host?: string
   /**
@@ -43,7 +43,7 @@ export interface ListenOptions {
    * user guest with the password guest. Default: no such port, or a free one with `definitions`.
    */
   amqpPort?: number
-  /** A port for RabbitMQ's management API, always on 127.0.0.1; 0: a free one. Default: no such port. */
+  /** A port for RabbitMQ's management API, always on localhost; 0: a free one. Default: no such port. */
   managementPort?: number
   /** Ports for ActiveMQ's clients, on `host`; 0: a free one. Without `users` they let anybody in. Default: no such ports. */
   stompPort?: number

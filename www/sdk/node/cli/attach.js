@@ -6,7 +6,7 @@
 import { addressOf } from '../../base/index.js'
 import { Tunnel, VERSION, queuesOver } from '../../net/index.js'
 import { flagOf, portOf, queuePortsOf, read, refuse } from './arguments.js'
-import { endWhenAsked, exitWith } from './exit.js'
+import { endWhenAsked } from './exit.js'
 import { ATTACH } from './flags.js'
 import { helpOf } from './help.js'
 import { printQueueUrls, queueHint, roundTripHint } from './hints.js'
@@ -61,7 +61,9 @@ export async function run(args) {
   })
   try {
     // Finds out now whether the port is free, although it opens with the page.
-    const probe = new Gate(host, () => exitWith('no page yet', 1))
+    const probe = new Gate(host, () => {
+      throw new Error('no page yet')
+    })
     await probe.open(port)
     probe.shut()
     if (Object.values(queuePorts).some((given) => given !== undefined))

@@ -3,7 +3,7 @@
 import { help, login, mechanism, repeated, single, toggle, under } from './flag-kinds.js'
 import { TOOLS } from './tools/flags.js'
 
-const host = single('ADDRESS', 'The address to listen on. The default, 127.0.0.1, admits only this machine.')
+const host = single('ADDRESS', 'The address to listen on. The default, 127.0.0.1 with ::1, admits only this machine.')
 const port = single(
   'PORT',
   "The first broker's port (default: 9092). The other brokers get the next ports. Use 0 for free ports.",
@@ -28,7 +28,7 @@ const FOR_QUEUES = {
       'Opens a port for AMQP 0-9-1 and 1.0, such as 5672. The default user is `guest`, with the password `guest`.',
     ),
   ),
-  'management-port': single('PORT', 'Opens a port for the management API, such as 15672, on 127.0.0.1 only.'),
+  'management-port': single('PORT', 'Opens a port for the management API, such as 15672, on localhost only.'),
   'stomp-port': single('PORT', 'Opens a port for STOMP, such as 61613.'),
   'stomp-ws-port': single('PORT', 'Opens a port for STOMP over WebSocket, such as 61614.'),
   'stomp-dialect': single(
@@ -169,7 +169,7 @@ export const CLUSTER = {
     'registry-port': single('PORT', "Opens a port for the schema registry, such as 8081. It has Confluent's API."),
     'control-port': single(
       'PORT',
-      'Opens an HTTP API for health checks, resets, snapshots and fault injection, on 127.0.0.1 only.',
+      'Opens an HTTP API for health checks, resets, snapshots and fault injection, on localhost only.',
     ),
     version: { ...toggle('Prints the version.'), short: 'v' },
     help,

@@ -2,7 +2,7 @@
 import { createServer } from 'node:net'
 import { printable } from './arguments.js'
 import { JMS_PORTS, accessTo } from '../access.js'
-import { bind } from '../ports/bind.js'
+import { Servers } from '../ports/bind.js'
 import { MANAGEMENT_HOST } from '../ports/queues/management-port.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
@@ -142,14 +142,14 @@ async function portInUse(ports, kinds, host) {
  * @returns {Promise<NodeJS.ErrnoException | null>}
  */
 async function bindError(kind, port, { addresses }, host) {
-  const server = createServer((socket) => socket.destroy())
+  const servers = new Servers(() => createServer((socket) => socket.destroy()))
   const at =
     kind === 'management' ? MANAGEMENT_HOST : accessTo({ name: kind, addresses: addresses?.[kind] }, { host }).host
-  const error = await bind(server, at, port).then(
+  const error = await servers.open(at, port).then(
     () => null,
     (error) => error,
   )
-  await new Promise((resolve) => server.close(resolve))
+  await servers.close()
   return error
 }
 

@@ -1,4 +1,5 @@
 // Opens the port of a server.
+/** @import { AddressInfo, Server } from 'node:net' */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { TabmqListenError } from '../../base/index.js'
@@ -26,19 +27,62 @@ export async function checkUnused(host, port, platform = process.platform) {
 }
 
 /**
- * Resolves with the port's number, or rejects with TabmqListenError.
- * @param {import('node:net').Server} server @param {string} host @param {number} port 0 for a free one
+ * Opens the port of `first` at the other address of localhost too, because some clients try only one. It does nothing
+ * if the machine lacks that address, or if another program has the port there.
+ * @param {Server} first listens already
+ * @param {Server} second
+ * @param {string} host that `first` was given
+ * @param {number} asked the port that `first` was given
  */
-export async function bind(server, host, port) {
-  // Failures to accept a connection, for want of file handles. The client tries again.
-  server.on('error', () => {})
-  try {
-    await checkUnused(host, port)
-    await once(server.listen({ host, port, backlog: BACKLOG }), 'listening')
-  } catch (error) {
-    throw new TabmqListenError(host, port, error)
+export async function listenBeside(first, second, host, asked) {
+  const { address, port } = /** @type {AddressInfo} */ (first.address())
+  if (host !== 'localhost' && address !== '127.0.0.1' && address !== '0.0.0.0') return
+  const other = address === '::1' ? '127.0.0.1' : '::1'
+  const isUsed = await checkUnused(other, asked).catch(() => true)
+  if (isUsed || !first.listening) return
+  // Not `once`: a server that is closed first emits neither `listening` nor `error`.
+  await new Promise((resolve) => {
+    second.on('error', resolve).on('close', resolve).on('listening', resolve)
+    second.listen({ host: other, port, backlog: BACKLOG })
+  })
+  if (!first.listening) second.close()
+}
+
+/** The servers of one port: one for its host, and one for `listenBeside`. */
+export class Servers {
+  #all
+
+  /** @param {() => Server & { closeAllConnections?: () => void }} create */
+  constructor(create) {
+    this.#all = [create(), create()]
   }
-  return /** @type {import('node:net').AddressInfo} */ (server.address()).port
+
+  /**
+   * Resolves with the port's number, or rejects with TabmqListenError.
+   * @param {string} host
+   * @param {number} port 0 for a free one
+   */
+  async open(host, port) {
+    const [first, second] = this.#all
+    // Failures to accept a connection, for want of file handles. The client tries again.
+    first.on('error', () => {})
+    try {
+      await checkUnused(host, port)
+      await once(first.listen({ host, port, backlog: BACKLOG }), 'listening')
+    } catch (error) {
+      throw new TabmqListenError(host, port, error)
+    }
+    const bound = /** @type {AddressInfo} */ (first.address()).port
+    await listenBeside(first, second, host, port)
+    return bound
+  }
+
+  /** Closes the port and its connections of HTTP. Resolves when the other connections have ended too. */
+  async close() {
+    const closed = this.#all.map((server) => new Promise((resolve) => server.close(resolve)))
+    for (const server of this.#all) server.closeAllConnections?.()
+    await Promise.all(closed)
+  }
 }
 
 /** A port for both kinds of addresses reports those of IPv4 as `::ffff:127.0.0.1`. */

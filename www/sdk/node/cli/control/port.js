@@ -1,6 +1,6 @@
 // The HTTP port through which tests in any language control the cluster. It is on loopback, a request must name this
 // machine as its host, and it must not come from a page: any site can make a browser send requests here.
-import { bind } from '../../ports/bind.js'
+import { Servers } from '../../ports/bind.js'
 import { isLocalName, nameIn } from '../../ports/hosts.js'
 import { hostInUrl } from '../../ports/kafka/index.js'
 import { jsonText } from '../../config/json-text.js'
@@ -53,7 +53,8 @@ const STATUS = { TabmqOptionError: 400, TabmqFileError: 400, TabmqSnapshotError:
 export async function openControlPort(routes, { port, admit, tls }) {
   const checked = checkSecurity({ tls })
   const security = new Security(checked)
-  const server = security.createHttpServer({ headersTimeout: 10000 }, async (request, response) => {
+  /** @type {import('node:http').RequestListener} */
+  async function respond(request, response) {
     const gone = new AbortController()
     response.on('close', () => gone.abort())
     response.setHeader('cache-control', 'no-store').setHeader('x-content-type-options', 'nosniff')
@@ -72,9 +73,13 @@ export async function openControlPort(routes, { port, admit, tls }) {
       ...(status === 401 && { 'www-authenticate': 'Basic realm="tabmq"' }),
     })
     response.end(body)
+  }
+  const servers = new Servers(() => {
+    const server = security.createHttpServer({ headersTimeout: 10000 }, respond)
+    server.maxConnections = CONNECTIONS_MAX
+    return server
   })
-  server.maxConnections = CONNECTIONS_MAX
-  return `${security.scheme('http')}://${hostInUrl(HOST, checked.tls, isLocalName)}:${await bind(server, HOST, port)}`
+  return `${security.scheme('http')}://${hostInUrl(HOST, checked.tls, isLocalName)}:${await servers.open(HOST, port)}`
 }
 
 /** @typedef {ReturnType<typeof import('./logins.js').controlLogins>} Admit */

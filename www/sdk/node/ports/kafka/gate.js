@@ -1,7 +1,7 @@
 // A broker's TCP port, and the connections to it.
 import { once } from 'node:events'
 import { TabmqListenError } from '../../../base/index.js'
-import { checkUnused, plain } from '../bind.js'
+import { checkUnused, listenBeside, plain } from '../bind.js'
 import { Security } from '../../security/index.js'
 import { splice } from '../splice.js'
 
@@ -13,9 +13,8 @@ export class Gate {
   #connect
   #accepts
   #security
-  #alsoIpv6
   /** Null while the port is closed. @type {import('node:net').Server | null} */ #server = null
-  /** The same port on ::1. @type {import('node:net').Server | null} */ #ipv6Server = null
+  /** For `listenBeside`. @type {import('node:net').Server | null} */ #secondServer = null
   /** @type {Set<import('node:net').Socket>} */ #sockets = new Set()
   /** The port, also while it is closed. */
   port = 0
@@ -25,11 +24,10 @@ export class Gate {
    * @param {(client: string, reached: string, serverName?: string) => import('../splice.js').PortLike} connect connects a
    *   client to the broker. client: its address; reached: the address at which it has reached this port; serverName: from
    *   SNI. Throws if the broker is not running
-   * @param {{ accepts?: () => (chunk: Uint8Array) => boolean, security?: Security, alsoIpv6?: boolean }} [options]
-   *   accepts: makes the `accepts` of a connection (splice.js); alsoIpv6: opens the port on ::1 too, if that is possible
+   * @param {{ accepts?: () => (chunk: Uint8Array) => boolean, security?: Security }} [options]
+   *   accepts: makes the `accepts` of a connection (splice.js)
    */
-  constructor(host, connect, { accepts, security = new Security(), alsoIpv6 = false } = {}) {
-    this.#alsoIpv6 = alsoIpv6
+  constructor(host, connect, { accepts, security = new Security() } = {}) {
     this.#security = security
     this.#host = host
     this.#connect = connect
@@ -55,8 +53,9 @@ export class Gate {
         await once(server, 'listening')
         if (this.#server !== server) return void server.close()
         this.port = /** @type {import('node:net').AddressInfo} */ (server.address()).port
-        if (this.#alsoIpv6) await this.#openIpv6()
-        return
+        // Other brokers may not have got their port on ::1.
+        this.#secondServer = this.#createServer('127.0.0.1')
+        return await listenBeside(server, this.#secondServer, this.#host, port)
       } catch (error) {
         if (this.#server !== server) return
         if (performance.now() >= until) {
@@ -72,8 +71,8 @@ export class Gate {
   /** Closes the port and all its connections. */
   shut() {
     this.#server?.close()
-    this.#ipv6Server?.close()
-    this.#server = this.#ipv6Server = null
+    this.#secondServer?.close()
+    this.#server = this.#secondServer = null
     this.hangUp()
   }
 
@@ -87,20 +86,6 @@ export class Gate {
     const server = this.#security.createServer({ noDelay: true }, (socket) => this.#accept(socket, reached))
     // Failures to accept a connection, for want of file handles. The client tries again.
     return server.on('error', () => {})
-  }
-
-  async #openIpv6() {
-    // Other brokers may not have got their port on ::1.
-    const server = this.#createServer('127.0.0.1')
-    this.#ipv6Server = server
-    // Not `once`: a server that is closed first emits neither `listening` nor `error`.
-    await new Promise((resolve) =>
-      server
-        .on('error', resolve)
-        .on('close', resolve)
-        .listen(this.port, '::1', () => resolve(0)),
-    )
-    if (this.#ipv6Server !== server) server.close()
   }
 
   /** @param {import('node:net').Socket & { servername?: string | false }} socket @param {string} [reached] */

@@ -10,7 +10,7 @@ import { Security } from '../../security/index.js'
  * What this thread knows of a listener. configuredHosts: as in `CertificateNames.hostFor`.
  * certificates: of each broker, where further brokers take the last. Empty without TLS.
  * @typedef {{ host: string, certificates: import('../../security/options.js').Tls[], mustLogIn: boolean,
- *   mayLogIn?: boolean, alsoIpv6: boolean, configuredHosts: string[] }} Served
+ *   mayLogIn?: boolean, configuredHosts: string[] }} Served
  */
 
 /** @type {{ listeners: Served[] }} */
@@ -20,7 +20,7 @@ const { listeners } = workerData
 
 /** @param {number} listener @param {number} id */
 function newGate(listener, id) {
-  const { host, certificates, mustLogIn, mayLogIn, alsoIpv6, configuredHosts } = listeners[listener]
+  const { host, certificates, mustLogIn, mayLogIn, configuredHosts } = listeners[listener]
   const tls = certificates.at(id - 1) ?? certificates.at(-1)
   const names = tls && new CertificateNames(tls.cert)
   /** @type {ConstructorParameters<typeof Gate>[1]} */
@@ -32,7 +32,7 @@ function newGate(listener, id) {
     acceptor.postMessage({ end, host: client, reached, listener, mustLogIn, mayLogIn }, [end])
     return port1
   }
-  return new Gate(host, connect, { security: new Security({ tls }), alsoIpv6 })
+  return new Gate(host, connect, { security: new Security({ tls }) })
 }
 
 const calls = {

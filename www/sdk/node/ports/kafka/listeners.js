@@ -38,7 +38,6 @@ export class Listeners {
       certificates: certificatesOf(listener, setting),
       mayLogIn: listener.mayLogIn,
       mustLogIn: hasLogin(listener.protocol),
-      alsoIpv6: this.#mayNameLocalhost(listener),
       configuredHosts: setting.ids.flatMap((id) => listener.configuredOf?.(id)?.host?.toLowerCase() ?? []),
     }))
     this.#gates = new Gates(served)
@@ -96,19 +95,6 @@ export class Listeners {
     // Listeners mostly share their certificate, so its warning is given for the first one only.
     const causeOf = (/** @type {string} */ warning) => warning.replace(/, where listener \S+/, '')
     return all.filter((one, at) => all.findIndex((other) => causeOf(other) === causeOf(one)) === at)
-  }
-
-  /** Some clients look for localhost only at ::1. @param {Listener} listener */
-  #mayNameLocalhost(listener) {
-    const { host, portOf, advertisedOf } = listener
-    const { ids } = this.#setting
-    if (host !== '127.0.0.1' && host !== '0.0.0.0') return false
-    const isLocalhost = (name = '') => name === '::1' || /(^|\.)localhost$/i.test(name)
-    const isAdvertised = ids.some((id) => isLocalhost(advertisedOf(id, portOf(id)).host))
-    return (
-      isAdvertised ||
-      certificatesOf(listener, this.#setting).some(({ cert }) => !new CertificateNames(cert).has('127.0.0.1'))
-    )
   }
 }
 

@@ -5,6 +5,7 @@ import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { TabmqListenError, inUrl } from '../../../base/index.js'
 import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../../../net/index.js'
+import { listenBeside } from '../bind.js'
 import { EVERYWHERE, admitsHost, admitsOrigin, nameIn, originOf } from '../hosts.js'
 
 /** A page that has not answered for this time is gone, in ms. */
@@ -33,7 +34,8 @@ export class Entrance {
   #answer
   #token = ''
   #pages = 0
-  /** @type {import('node:http').Server} */ #http
+  /** The second is for `listenBeside`. @type {import('node:http').Server[]} */ #httpServers = []
+  #port = 0
   /** @type {import('ws').WebSocketServer} */ #server
 
   /**
@@ -68,42 +70,47 @@ export class Entrance {
   async open(port) {
     // Here, so that a command without pages starts without them.
     const [{ createServer }, { WebSocketServer }] = await Promise.all([import('node:http'), import('ws')])
-    const http = (this.#http = createServer((request, response) => {
+    this.#server = new WebSocketServer({ ...PAGE_SOCKETS, noServer: true })
+    const [first, second] = (this.#httpServers = [this.#serving(createServer()), this.#serving(createServer())])
+    await once(first.listen(port, this.#host), 'listening').catch((error) => {
+      throw new TabmqListenError(this.#host, port, error)
+    })
+    this.#port = /** @type {import('node:net').AddressInfo} */ (first.address()).port
+    await listenBeside(first, second, this.#host, port)
+  }
+
+  /** @param {import('node:http').Server} http */
+  #serving(http) {
+    http.maxConnections = SOCKETS_MAX
+    http.on('request', (request, response) => {
       const sentence = this.#objectionToHost(request.headers.host)
       if (sentence === null) return this.#answer(request, response)
       response.writeHead(403, { 'content-type': 'text/plain; charset=utf-8' }).end(`tabmq: ${sentence}\n`)
-    }))
-    http.maxConnections = SOCKETS_MAX
-    const server = new WebSocketServer({ ...PAGE_SOCKETS, server: http })
-    this.#server = server
-    http.listen(port, this.#host)
-    await once(server, 'listening').catch((error) => {
-      throw new TabmqListenError(this.#host, port, error)
     })
-    server.on('connection', (socket, request) => {
-      // `close` follows.
-      socket.on('error', () => {})
-      const sentence = this.#objectionToHost(request.headers.host) ?? this.#objection(request, socket.protocol)
-      if (sentence === null) return this.#admit(socket)
-      this.#onRefused(sentence)
-      socket.close(REFUSED, shortened(sentence))
-    })
-    server.on('error', () => {})
+    http.on('upgrade', (request, stream, head) =>
+      this.#server.handleUpgrade(request, stream, head, (socket) => {
+        // `close` follows.
+        socket.on('error', () => {})
+        const sentence = this.#objectionToHost(request.headers.host) ?? this.#objection(request, socket.protocol)
+        if (sentence === null) return this.#admit(socket)
+        this.#onRefused(sentence)
+        socket.close(REFUSED, shortened(sentence))
+      }),
+    )
+    return http.on('error', () => {})
   }
 
   /** Disconnects all pages. */
   close() {
     for (const socket of this.#server.clients) socket.close(1001)
-    this.#http.close()
     // Also those whose request is not complete, which would keep the process alive.
-    this.#http.closeAllConnections()
+    for (const http of this.#httpServers) http.close().closeAllConnections()
   }
 
   /** The address for a page. */
   get url() {
-    const { port } = /** @type {import('node:net').AddressInfo} */ (this.#server.address())
     const host = EVERYWHERE.includes(this.#host) ? '127.0.0.1' : inUrl(this.#host)
-    return `ws://${host}:${port}/${this.#command}/${this.#token}`
+    return `ws://${host}:${this.#port}/${this.#command}/${this.#token}`
   }
 
   /** The address of the page that `answer` serves. @param {string} parameter that gets the token */

@@ -2,9 +2,8 @@
 //
 // Flow control, both ways: a socket is paused while the server has not used a window of its bytes, and the server learns
 // which of its bytes the socket has taken. So a connection costs a bounded amount of memory, whatever its client does.
-import { once } from 'node:events'
 import { addressOf, postBytes } from '../../../base/index.js'
-import { bind, plain } from '../bind.js'
+import { Servers, plain } from '../bind.js'
 
 /** A socket is paused while the queue server has more of its bytes than this still to use. */
 const WINDOW_BYTES = 1024 * 1024
@@ -25,24 +24,27 @@ export const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP
 
 export class ClientPort {
   #connect
-  #server
+  #servers
   /** @type {Set<import('node:net').Socket>} */ #sockets = new Set()
 
   /** @param {Connect} connect @param {import('../../security/index.js').Security} security */
   constructor(connect, security) {
-    this.#server = security.createServer(TCP, (socket) => this.#accept(socket))
+    this.#servers = new Servers(() => {
+      const server = security.createServer(TCP, (socket) => this.#accept(socket))
+      server.maxConnections = CONNECTIONS_MAX
+      return server
+    })
     this.#connect = connect
-    this.#server.maxConnections = CONNECTIONS_MAX
   }
 
   /** Resolves with the port's number. @param {string} host @param {number} port 0 for a free one */
   open(host, port) {
-    return bind(this.#server, host, port)
+    return this.#servers.open(host, port)
   }
 
   /** Closes the port and its connections. The clients first get a moment for the server's last bytes. */
   async close() {
-    const closed = once(this.#server.close(), 'close')
+    const closed = this.#servers.close()
     const timer = setTimeout(() => this.#sockets.forEach((socket) => socket.destroy()), LAST_LINGER_MS)
     await closed
     clearTimeout(timer)

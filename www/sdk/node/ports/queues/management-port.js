@@ -2,16 +2,15 @@
 // this file keeps sites out.
 // Everybody knows the password of guest, and any site can make a browser send requests to this machine. So the port is
 // on loopback, a request must name this machine as its host, and it must not come from another origin's page.
-import { once } from 'node:events'
 import { availableParallelism, totalmem } from 'node:os'
-import { bind } from '../bind.js'
+import { Servers } from '../bind.js'
 import { isLocalName, nameIn } from '../hosts.js'
 import { bodyOf, limitedServer, loginOf } from '../http.js'
 import { Inspector, plainText } from '../page/inspector.js'
 import { jsonText } from '../../config/json-text.js'
 import { builtin } from '../../security/builtin.js'
 
-/** The only address that the port has. */
+/** The port is on loopback, whatever host the others have. */
 export const MANAGEMENT_HOST = '127.0.0.1'
 
 const API_POINTER =
@@ -29,7 +28,7 @@ const NOT_SERVED = new Map([
 
 export class ManagementPort {
   #request
-  #server
+  #servers
   #scheme
   #listeners
   #inspector
@@ -45,9 +44,14 @@ export class ManagementPort {
     this.#listeners = listeners
     this.#inspector = inspector && new Inspector(inspector, (header) => this.#isAdministrator(header))
     this.#scheme = security.scheme('http')
+    this.#servers = new Servers(() => this.#createServer(security))
+  }
+
+  /** @param {import('../../security/index.js').Security} security */
+  #createServer(security) {
     const options = { IncomingMessage: upgradingToWebSockets() }
-    this.#server = limitedServer(security, options, (request, response) => this.#serve(request, response))
-    this.#server.on('upgrade', (request, socket, head) => {
+    const server = limitedServer(security, options, (request, response) => this.#serve(request, response))
+    return server.on('upgrade', (request, socket, head) => {
       // `close` follows.
       socket.on('error', () => {})
       if (this.#inspector && !this.#objection(request)) return void this.#inspector.upgrade(request, socket, head)
@@ -73,12 +77,11 @@ export class ManagementPort {
 
   /** Resolves with the port's number. @param {number} port 0 for a free one */
   open(port) {
-    return bind(this.#server, MANAGEMENT_HOST, port)
+    return this.#servers.open(MANAGEMENT_HOST, port)
   }
 
   async close() {
-    const closed = once(this.#server.close(), 'close')
-    this.#server.closeAllConnections()
+    const closed = this.#servers.close()
     this.#inspector?.close()
     await closed
   }

@@ -1,8 +1,7 @@
 // The port for STOMP over WebSocket. Any site can try to open a WebSocket to this machine, so Host and Origin are checked.
 import { isUtf8 } from 'node:buffer'
-import { once } from 'node:events'
 import { Duplex } from 'node:stream'
-import { bind } from '../bind.js'
+import { Servers } from '../bind.js'
 import { CONNECTIONS_MAX, LAST_LINGER_MS, TCP, join, nameOf } from './client-port.js'
 import { objectionTo, originOf } from '../hosts.js'
 import { webSocketServer } from '../../platform.js'
@@ -19,7 +18,8 @@ export class StompWsPort {
   #connect
   #origins
   #isRabbitMq
-  #http
+  #security
+  /** @type {Servers | undefined} */ #servers
   /** @type {Set<import('node:stream').Duplex>} */ #sockets = new Set()
   #hasWarned = false
 
@@ -28,14 +28,10 @@ export class StompWsPort {
    * @param {import('../../security/index.js').Security} security @param {string} [dialect]
    */
   constructor(connect, origins, security, dialect) {
-    this.#http = security.createHttpServer({ ...TCP, ...PATIENCE }, (_, response) => {
-      response.writeHead(426, { 'content-type': 'text/plain', upgrade: 'websocket' })
-      response.end('tabmq: this port takes STOMP over WebSocket\n')
-    })
+    this.#security = security
     this.#connect = connect
     this.#isRabbitMq = dialect === 'rabbitmq'
     this.#origins = origins.map(originOf)
-    this.#http.maxConnections = CONNECTIONS_MAX
   }
 
   /** Resolves with the port's number. @param {string} host @param {number} port 0 for a free one */
@@ -46,7 +42,21 @@ export class StompWsPort {
       maxPayload: MESSAGE_BYTES_MAX,
       handleProtocols: (offered) => SUBPROTOCOLS.find((name) => offered.has(name)) ?? false,
     })
-    this.#http.on('upgrade', (request, socket, head) => {
+    this.#servers = new Servers(() => this.#createServer(server, host))
+    return this.#servers.open(host, port)
+  }
+
+  /**
+   * @param {import('ws').WebSocketServer} server
+   * @param {string} host
+   */
+  #createServer(server, host) {
+    const http = this.#security.createHttpServer({ ...TCP, ...PATIENCE }, (_, response) => {
+      response.writeHead(426, { 'content-type': 'text/plain', upgrade: 'websocket' })
+      response.end('tabmq: this port takes STOMP over WebSocket\n')
+    })
+    http.maxConnections = CONNECTIONS_MAX
+    return http.on('upgrade', (request, socket, head) => {
       // `close` follows.
       socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket))
       this.#sockets.add(socket)
@@ -59,13 +69,11 @@ export class StompWsPort {
       const refusal = `HTTP/1.1 ${objection.status}\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\ntabmq: ${objection.reason}\n`
       socket.end(refusal, () => socket.destroy())
     })
-    return bind(this.#http, host, port)
   }
 
   /** Closes the port and its connections. The clients first get a moment for the server's last bytes. */
   async close() {
-    const closed = once(this.#http.close(), 'close')
-    this.#http.closeAllConnections()
+    const closed = this.#servers?.close()
     const timer = setTimeout(() => this.#sockets.forEach((socket) => socket.destroy()), LAST_LINGER_MS)
     await closed
     clearTimeout(timer)

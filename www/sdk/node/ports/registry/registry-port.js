@@ -2,7 +2,7 @@
 import { addressOf } from '../../../base/index.js'
 import { jsonText } from '../../config/json-text.js'
 import { Security } from '../../security/index.js'
-import { bind } from '../bind.js'
+import { Servers } from '../bind.js'
 import { EVERYWHERE, admitsHost, objectionTo, originOf } from '../hosts.js'
 import { bodyOf, limitedServer, loginOf } from '../http.js'
 import { hostInUrl } from '../kafka/index.js'
@@ -58,8 +58,8 @@ export async function openRegistryPort(serve, { host, port, origins = [], tls },
     return serve(method, url, body)
   }
 
-  const security = new Security({ tls })
-  const server = limitedServer(security, {}, async (request, response) => {
+  /** @type {import('node:http').RequestListener} */
+  async function respond(request, response) {
     const { host: name = '', origin } = request.headers
     const reason = objection(origin === undefined ? name : `${name}\n${origin}`)
     const { status, body, headers } = reason ? refusal(403, `Forbidden: ${reason}`) : await answer(request)
@@ -71,14 +71,17 @@ export async function openRegistryPort(serve, { host, port, origins = [], tls },
       ...headers,
     })
     response.end(body)
-  })
-  const bound = await bind(server, host, port).catch((error) => {
+  }
+
+  const security = new Security({ tls })
+  const servers = new Servers(() => limitedServer(security, {}, respond))
+  const bound = await servers.open(host, port).catch((error) => {
     throw Object.assign(error, { option: 'registryPort' })
   })
   const name = hostInUrl(EVERYWHERE.includes(host) ? '127.0.0.1' : host, tls, (one) => admitsHost(one, host, sites))
   return {
     url: `${security.scheme('http')}://${addressOf(name, bound)}`,
-    close: () => server.close().closeAllConnections(),
+    close: () => void servers.close(),
   }
 }
 
