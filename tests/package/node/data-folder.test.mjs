@@ -260,3 +260,24 @@ test('neither memory nor open files grow with 1,000 partitions and 400 MB in a f
   await cluster.close()
   assert.equal((await valuesOf(await open(t, { dataDir, ...ONE }), 'wide')).length, 20_000)
 })
+
+test('deleted data is gone from a path with Korean letters, and the target of a link stays', async (t) => {
+  // What the `rmSync` of Node 23.0 to 24.13.0 does with such a path on Windows.
+  const { mock } = t.mock.method(fs, 'rmSync', () => {})
+  const [dataDir, other] = [join(scratch(t), '홍길동'), scratch(t)]
+  fs.writeFileSync(join(other, 'kept'), '')
+  const cluster = await open(t, { dataDir, ...ONE })
+  await sendTo(cluster.kafka().producer(), 'orders', 'x')
+  fs.symlinkSync(other, join(dataDir, 'broker-1', 'link'), 'junction')
+  await cluster.destroy()
+  mock.restore()
+  assert.deepEqual([fs.readdirSync(dataDir), fs.readdirSync(other)], [[], ['kept']])
+
+  // The mock reaches neither the brokers' threads nor the command.
+  const source = fromRoot('www/sdk/node')
+  const using = contentsOf(source).filter(([, text]) => /\b(rm|cp)Sync\(/.test(String(text)))
+  assert.deepEqual(
+    using.map(([name]) => name),
+    [],
+  )
+})

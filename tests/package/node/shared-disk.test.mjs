@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { removeFile } from '../../../www/sdk/node/folder/remove.js'
 import { rename } from '../../../www/sdk/node/folder/rename.js'
 import { open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { scratch } from './folder-tools.mjs'
@@ -66,7 +67,7 @@ test("a folder with only Windows' own files counts as empty", async (t) => {
   assert.equal((await open(t, { dataDir, brokers: 1, config: {} })).brokers()[0].state, 'running')
 })
 
-test('on Windows, a rename waits for a program that has the file open', (t) => {
+test('on Windows, a rename and a deletion wait for a program that has the file open', (t) => {
   const [file, { platform }] = [join(scratch(t), 'file'), process]
   fs.writeFileSync(file, 'text')
   const busy = () => {
@@ -78,4 +79,7 @@ test('on Windows, a rename waits for a program that has the file open', (t) => {
   t.after(() => Object.defineProperty(process, 'platform', { value: platform }))
   rename(file, `${file}.new`)
   assert.equal(fs.readFileSync(`${file}.new`, 'utf8'), 'text')
+  t.mock.method(fs, 'unlinkSync', busy, { times: 3 })
+  removeFile(`${file}.new`)
+  assert.equal(fs.existsSync(`${file}.new`), false)
 })

@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import { dirname, join, sep } from 'node:path'
 import { getSystemErrorMap } from 'node:util'
 import { JOURNAL_TOPIC } from '../../base/index.js'
+import { removeFile } from '../folder/remove.js'
 import { rename } from '../folder/rename.js'
 import { read, refuse, wrong } from './arguments.js'
 import { exitWith } from './exit.js'
@@ -86,7 +87,7 @@ async function save(dataDir, out) {
   const { salvage } = await import('../../index.js')
   const partial = `${out}.${process.pid}.partial`
   const file = fs.openSync(partial, 'wx')
-  process.on('exit', () => fs.rmSync(partial, { force: true }))
+  process.on('exit', () => removeFile(partial))
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => exitWith('Interrupted. Nothing was saved.', 1))
   let hasQueues = false
   const report = await salvage({

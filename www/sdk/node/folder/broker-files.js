@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
 import { underLease } from './lease.js'
+import { removeFile } from './remove.js'
 import { rename } from './rename.js'
 import { syncFolder } from './sync.js'
 
@@ -70,7 +71,7 @@ export class BrokerFiles {
   remove(file) {
     this.#call('remove', () => {
       this.#close(file)
-      fs.rmSync(this.#path(file), { force: true })
+      removeFile(this.#path(file))
     })
   }
 

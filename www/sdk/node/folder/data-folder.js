@@ -8,6 +8,7 @@ import { jsonText } from '../config/json-text.js'
 import { Generations, checksumOf } from './generations.js'
 import { newLease, revoke } from './lease.js'
 import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
+import { removeTree } from './remove.js'
 import { rename } from './rename.js'
 import { Stalls } from './stalls.js'
 import { syncFolder } from './sync.js'
@@ -243,7 +244,7 @@ export class DataFolder {
   deleteBroker(id) {
     this.#closed.throwIfAborted()
     this.#revoke(id)
-    fs.rmSync(this.#pathOf(id), { recursive: true, force: true })
+    removeTree(this.#pathOf(id))
   }
 
   /** As `navigator.storage.estimate`: the bytes of the brokers' files, and those with what the disk has free. */
@@ -263,7 +264,7 @@ export class DataFolder {
     try {
       // The catalog is the last, so that a folder that is half deleted is still a cluster's.
       for (const path of [...brokersIn(this.#path), join(this.#path, NEXT_FILE), join(this.#path, FILE)])
-        fs.rmSync(path, { recursive: true, force: true })
+        removeTree(path)
     } finally {
       release()
     }

@@ -11,7 +11,6 @@ import {
   mkdtempSync,
   readdirSync,
   realpathSync,
-  rmSync,
   rmdirSync,
   symlinkSync,
   unlinkSync,
@@ -19,6 +18,7 @@ import {
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { removeFile } from './remove.js'
 
 export const LOCK_NAME = /^lock-(\d+)-[\da-f]{8}$/
 /** The longest path of a folder whose sockets have addresses of at most 103 bytes, as macOS demands. */
@@ -83,7 +83,7 @@ async function lockIn(folder) {
       held.delete(release)
       if (held.size === 0) process.off('exit', releaseAll)
       server.close()
-      rmSync(join(folder, own), { force: true })
+      removeFile(join(folder, own))
     }
     if (held.add(release).size === 1) process.on('exit', releaseAll)
     try {
@@ -103,7 +103,7 @@ async function otherHolder(folder, own) {
   const names = readdirSync(folder).filter((name) => LOCK_NAME.test(name))
   for (const name of names.filter((name) => name !== own)) {
     if (await isAlive(join(folder, name))) return `process ${LOCK_NAME.exec(name)?.[1]}`
-    rmSync(join(folder, name), { force: true })
+    removeFile(join(folder, name))
   }
   // A contender has found this lock just before it listened, and has removed it.
   return names.includes(own) ? undefined : 'another process'

@@ -7,6 +7,7 @@ import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { DataFolder } from '../folder/data-folder.js'
 import { holderOf, isRunning, tryLock } from '../folder/lock.js'
 import { NO_BASE } from '../folder/overlay-files.js'
+import { removeTree } from '../folder/remove.js'
 
 /** With the id of its process. */
 const NAME = /^tabmq-migrate-(\d+)-\w{6}$/
@@ -44,7 +45,7 @@ export async function temporaryFolder(source) {
     if ('holder' in lock) throw new Error(`${path} is in use by ${lock.holder}`)
     return new TemporaryFolder(parent, path, lock.release)
   } catch (error) {
-    if (path) fs.rmSync(path, { recursive: true, force: true })
+    if (path) removeTree(path)
     throw unusable(parent, error)
   }
 }
@@ -93,8 +94,7 @@ export class TemporaryFolder {
     if (!open.delete(this)) return
     this.#release()
     try {
-      // A broker's thread may still be creating a file.
-      fs.rmSync(this.path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 })
+      removeTree(this.path)
     } catch (error) {
       console.warn(`tabmq: the temporary folder ${this.path} could not be removed: ${error.message}`)
     }

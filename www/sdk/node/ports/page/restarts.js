@@ -8,10 +8,11 @@
 // Each command has a file that only its user can read, with `{ version: 1, port, key }` of the last run that a page
 // joined. That run keeps the file's time fresh, so the key expires KEY_LIFE_MS after the run ends.
 import { createCipheriv, createHash, randomBytes } from 'node:crypto'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { open, readdir, rm, stat, utimes } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { removeFile } from '../../folder/remove.js'
 
 const VERSION = 1
 /** How long a key outlives its run, so that a visitor can't come back days later. */
@@ -62,7 +63,7 @@ export function noteRun(command, port) {
   try {
     const file = fileOf(command)
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
-    rmSync(file, { force: true })
+    removeFile(file)
     writeFileSync(file, JSON.stringify({ version: VERSION, port, key }), { flag: 'wx', mode: 0o600 })
     setInterval(() => utimes(file, new Date(), new Date()).catch(() => {}), RENEW_EVERY_MS).unref()
     return key
