@@ -1,5 +1,6 @@
 // `npx tabmq`: the command as people type it.
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
@@ -92,4 +93,16 @@ test('a port in use gets a sentence, too; --help and --version answer', async (t
   const version = tabmq(t, '--version')
   assert.deepEqual(await version.closed, [0, null])
   assert.match(version.printed.out, /^\d+\.\d+\.\d+\n$/)
+})
+
+test('on Windows, the command ends with the shell of npx, though it keeps the id of that parent', async (t) => {
+  const shell = spawn(process.execPath, ['-e', 'process.stdin.resume()'])
+  defer(t, () => shell.kill())
+  const windows = `Object.defineProperties(process, { platform: { value: 'win32' }, ppid: { get: () => ${shell.pid} } })`
+  const args = [`--import=data:text/javascript,${windows}`, COMMAND, 'attach', '--port', '0']
+  const child = spawn(process.execPath, args, { env: { ...process.env, npm_command: 'exec' } })
+  defer(t, () => child.kill('SIGKILL'))
+  await once(child.stdout, 'data')
+  shell.kill()
+  await until('the command has ended', () => child.exitCode === 0)
 })

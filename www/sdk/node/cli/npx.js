@@ -1,6 +1,7 @@
 // Notices that npx has ended. It starts a command in a shell, passes signals to that shell only, and SIGKILL to nobody.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import { isRunning } from '../folder/lock.js'
 
 /** The time between two looks, in ms. */
 const LOOK_MS = 500
@@ -24,6 +25,8 @@ function describe(pid) {
 export function watchNpx(end) {
   if (process.env.npm_command !== 'exec') return
   const parent = process.ppid
+  // Windows ends the shell together with npx, but gives an orphan no new parent.
+  if (process.platform === 'win32') return void setInterval(() => isRunning(parent) || end(), LOOK_MS).unref()
   const first = describe(parent)
   // Some shells replace themselves by the command. Then the parent is npx, whose own parent may end.
   const isShell = /(^|\/)[a-z]{0,2}sh$/.test(first?.name ?? '')
