@@ -8,9 +8,10 @@ import urllib.request
 
 import pytest
 
-# With --no, npx runs only the installed package. The profile `lab` has short timeouts: a crashed consumer is noticed within a second.
+# Not through npx: on Windows that is a batch file, and terminate() would end only its shell.
+# The profile `lab` has short timeouts: a crashed consumer is noticed within a second.
 TABMQ = (
-    "npx --no tabmq -- --brokers 3 --port 0 --control-port 0 --topic orders:1:3"
+    "node node_modules/tabmq/cli.js --brokers 3 --port 0 --control-port 0 --topic orders:1:3"
     " --profile lab --config group.consumer.session.timeout.ms=1000"
 )
 
@@ -18,9 +19,9 @@ TABMQ = (
 @pytest.fixture(scope="session")
 def control():
     """A function that calls the control port, as in control("POST /brokers/1/kill")."""
-    with subprocess.Popen(TABMQ.split(), stdout=subprocess.PIPE, text=True) as npx:
+    with subprocess.Popen(TABMQ.split(), stdout=subprocess.PIPE, encoding="utf-8") as tabmq:
         try:
-            printed = "".join(itertools.takewhile(lambda line: line != "ready\n", npx.stdout))
+            printed = "".join(itertools.takewhile(lambda line: line != "ready\n", tabmq.stdout))
             found = re.search(r"the control port is at (\S+)", printed)
             assert found, "tabmq did not start. Its reason is in the captured stderr."
             # The port is on this machine, whatever proxy the environment names.
@@ -34,7 +35,7 @@ def control():
 
             yield call
         finally:
-            npx.terminate()
+            tabmq.terminate()
 
 
 @pytest.fixture
