@@ -152,3 +152,28 @@ test("only the brokers' own registry gets the login of --user", async (t) => {
   await run(`${consume} http://127.0.0.1:${port}`, { env, status: 1 })
   assert.deepEqual(logins, [undefined])
 })
+
+test('input from PowerShell is sent as UTF-8, and binary input as it is', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const addresses = await cluster.listen({ port: 0, amqpPort: 0 })
+  const at = `--topic t --bootstrap-server ${addresses[0]}`
+  const queue = `--url ${addresses.amqpUrl}`
+  const utf16 = (/** @type {string} */ text) => Buffer.from(`\ufeff${text}`, 'utf16le')
+  // In UTF-16, the first letter has the byte of a line feed.
+  await run(`produce ${at}`, { input: utf16('上 홍길동\r\n🍎\r\n') })
+  await run(`produce ${at} --json`, { input: utf16('{"value":"big"}\r\n').swap16() })
+  await run(`produce ${at}`, { input: '\ufeffmarked\r\n' })
+  const binary = Buffer.from('fffe0000ff', 'hex')
+  const { err } = await run(`produce ${at}`, { input: binary, status: 1 })
+  assert.match(err, /--keep-bom\n.*byte order mark of UTF-16.* No line was sent/)
+  await run(`produce ${at} --keep-bom`, { input: binary })
+  await run(`produce ${at}`, { input: binary.subarray(0, 1) })
+  assert.deepEqual(
+    (await run(`consume ${at} --from-beginning --max-messages 6`)).bytes,
+    Buffer.concat([Buffer.from('上 홍길동\n🍎\nbig\nmarked\n'), binary, Buffer.from('0aff0a', 'hex')]),
+  )
+
+  await run(`queues --send q --create ${queue}`, { input: utf16('é\r\n') })
+  await run(`queues --send q --keep-bom ${queue}`, { input: '\ufeffkept' })
+  assert.equal((await run(`queues --read q ${queue}`)).out, 'é\n\ufeffkept\n')
+})

@@ -78,6 +78,10 @@ export const TOPICS = {
   exits,
 }
 
+const keepBom = toggle(
+  'For binary input. Otherwise, input that begins with a byte order mark is read as UTF-8 or UTF-16, and sent as UTF-8 without the mark.',
+)
+
 export const PRODUCE = {
   summary: 'Sends each line of its input to a topic, like `kafka-console-producer`.',
   usage: 'npx tabmq produce --topic NAME [options]',
@@ -103,6 +107,7 @@ export const PRODUCE = {
     'batch-size': single('N', 'Has no effect, because the lines that have arrived are sent together.'),
     'line-reader': single('CLASS', "Kafka's default reader, or Confluent's for Avro, Protobuf or JSON Schema."),
     sync: toggle('Sends one line at a time.'),
+    'keep-bom': keepBom,
     ...connecting('producer'),
   },
   exits,
@@ -187,6 +192,7 @@ export const QUEUES = {
     list: toggle('Prints the queues with their numbers of messages and consumers. This is the default.'),
     send: single('QUEUE', 'Sends each line of the input as a persistent message.'),
     create: toggle('Creates that queue if it is missing.'),
+    'keep-bom': keepBom,
     read: single('QUEUE', 'Prints messages until the queue is empty, and removes each one that was printed.'),
     keep: toggle('Returns the messages to the queue at the end. They then count as redelivered.'),
     follow: toggle('Waits for more messages.'),

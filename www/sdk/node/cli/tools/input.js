@@ -1,5 +1,6 @@
 // Sends the lines of stdin. It reads on only when the earlier lines are acknowledged, so it can tell what was sent.
 import { addAbortSignal } from 'node:stream'
+import { withoutMark } from './byte-order-mark.js'
 import { ending, warn } from './output.js'
 
 const [LF, CR] = [10, 13]
@@ -15,9 +16,11 @@ const isSpace = (/** @type {number} */ byte) => byte === 32
 
 /**
  * @template Message @param {(line: Buffer, note: Note) => Message} parse @param {(messages: Message[]) => Promise<unknown>} send
- * @param {number} linesMax of one call of `send` @param {boolean} isJson if so, a blank line is no message
+ * @param {number} linesMax of one call of `send`
+ * @param {boolean} isJson if so, a blank line is no message
+ * @param {boolean} [keepsMark] if so, input with a byte order mark is not decoded
  */
-export async function sendLines(parse, send, linesMax, isJson) {
+export async function sendLines(parse, send, linesMax, isJson, keepsMark) {
   let sent = 0
   /** @type {(Message | null)[]} */ const waiting = []
   /** @param {string} what @param {Error} cause */
@@ -49,8 +52,10 @@ export async function sendLines(parse, send, linesMax, isJson) {
   }
   const prompt = () => process.stdin.isTTY && process.stderr.write('>')
 
+  const bytes = addAbortSignal(ending.signal, process.stdin)
+  const input = keepsMark ? bytes : withoutMark(bytes, (cause) => failure('The input is invalid', cause))
   prompt()
-  for await (const lines of linesOf(addAbortSignal(ending.signal, process.stdin))) {
+  for await (const lines of linesOf(input)) {
     for (const line of lines) {
       try {
         if (line.length > LINE_BYTES_MAX) throw new Error(`it has more than ${LINE_BYTES_MAX} bytes`)

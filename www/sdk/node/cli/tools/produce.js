@@ -42,6 +42,7 @@ export async function produce(values) {
       values.sync ? 1 : Infinity,
       // A blank line can be the marker of a null value.
       values.json || Boolean(openValue && properties.text('null.marker') !== ''),
+      values['keep-bom'],
     )
   } finally {
     await producer.disconnect()

@@ -1,5 +1,6 @@
 // `npx tabmq queues`. Messages go over AMQP, because the management API would remove them before they are printed.
 import { sleep } from '../../../platform/index.js'
+import { textOf } from '../../config/text-files.js'
 import { addressOf, apiAddressOf, usualApiAddresses } from '../../migrate/rabbitmq/address.js'
 import { Api, pathOf } from '../../migrate/rabbitmq/api.js'
 import { Connection, NOT_FOUND } from '../../migrate/rabbitmq/connection.js'
@@ -25,10 +26,10 @@ const UNCONFIRMED_MAX = 1000
 export async function queues(values) {
   const action = actionOf(values, {
     list: ['management-url'],
-    send: ['create', 'property', 'registry'],
+    send: ['create', 'keep-bom', 'property', 'registry'],
     read: ['keep', 'follow', 'max-messages', 'property', 'registry'],
   })
-  const ca = values.ca && String(fileOf('--ca', values.ca))
+  const ca = values.ca && textOf(fileOf('--ca', values.ca))
   const address = checked('--url', () => addressOf(values.url ?? 'amqp://localhost', ca))
   address.password ||=
     process.env.TABMQ_AMQP_PASSWORD || wrong('--url: has a user, but no password. Set TABMQ_AMQP_PASSWORD')
@@ -107,7 +108,7 @@ function sender(queue, values, properties) {
         await channel.waitForConfirms()
         if (isReturned) throw new Error(`queue '${queue}' does not exist`)
       })
-    await sendLines(parse, send, UNCONFIRMED_MAX, Boolean(values.json || encoder))
+    await sendLines(parse, send, UNCONFIRMED_MAX, Boolean(values.json || encoder), values['keep-bom'])
   }
 }
 

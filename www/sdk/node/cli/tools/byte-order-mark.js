@@ -1,0 +1,47 @@
+// Windows PowerShell writes text with a byte order mark, and by default as UTF-16.
+import { warn } from './output.js'
+
+const MARKS = Object.entries({ 'utf-8': '\xef\xbb\xbf', 'utf-16le': '\xff\xfe', 'utf-16be': '\xfe\xff' })
+
+/**
+ * Yields input that begins with a byte order mark as UTF-8 without one, and other input unchanged.
+ * @param {AsyncIterable<Buffer>} input
+ * @param {(cause: Error) => Error} refusal makes the error for invalid UTF-16
+ */
+export async function* withoutMark(input, refusal) {
+  let head = ''
+  /** @type {((chunk?: Buffer) => Buffer) | undefined} */ let convert
+  for await (let chunk of input) {
+    if (!convert) {
+      head += chunk.toString('latin1')
+      // A pipe can split the mark.
+      if (MARKS.some(([, mark]) => mark.length > head.length && mark.startsWith(head))) continue
+      const [encoding = 'utf-8', mark = ''] = MARKS.find(([, mark]) => head.startsWith(mark)) ?? []
+      convert = encoding === 'utf-8' ? (bytes = Buffer.alloc(0)) => bytes : fromUtf16(encoding, refusal)
+      chunk = Buffer.from(head.slice(mark.length), 'latin1')
+    }
+    yield convert(chunk)
+  }
+  if (convert) convert()
+  else if (head) yield Buffer.from(head, 'latin1')
+}
+
+/**
+ * Makes a function that converts each chunk, and that checks the input's end when it is called without one.
+ * @param {string} encoding
+ * @param {(cause: Error) => Error} refusal
+ */
+function fromUtf16(encoding, refusal) {
+  warn('the input is read as UTF-16, and sent as UTF-8. To send its bytes as they are, add --keep-bom')
+  const decoder = new TextDecoder(encoding, { fatal: true })
+  return (/** @type {Buffer | undefined} */ chunk) => {
+    try {
+      const text = decoder.decode(chunk, { stream: Boolean(chunk) })
+      // UTF-32 and binary data can begin with the same mark.
+      if (!text.includes('\0')) return Buffer.from(text)
+    } catch {
+      // The decoder's error has no more to tell.
+    }
+    throw refusal(new Error('it has the byte order mark of UTF-16, but is no such text. Save it as UTF-8'))
+  }
+}
