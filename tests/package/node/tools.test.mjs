@@ -177,3 +177,21 @@ test('input from PowerShell is sent as UTF-8, and binary input as it is', async 
   await run(`queues --send q --keep-bom ${queue}`, { input: '\ufeffkept' })
   assert.equal((await run(`queues --read q ${queue}`)).out, 'é\n\ufeffkept\n')
 })
+
+test('certificates and keys that PowerShell has written are read', async (t) => {
+  const { cert, key, certFile } = await certificate(t)
+  const keyFile = `${certFile}.key`
+  for (const [file, text] of [
+    [certFile, cert],
+    [keyFile, key],
+  ])
+    await writeFile(file, `\ufeff${text}`.replaceAll('\n', '\r\n'), 'utf16le')
+  const { printed } = tabmq(t, '--port', '0', '--amqp-port', '0', '--tls-cert', certFile, '--tls-key', keyFile)
+  await until('the command is ready', () => /^ready$/m.test(printed.out))
+  const [[, broker], [url]] = [/broker 1 is at (\S+)/.exec(printed.out), /amqps:\S+/.exec(printed.out)]
+  const store = `--command-property security.protocol=SSL --command-property ssl.truststore.location=${certFile}`
+  await run(`topics --list --bootstrap-server ${broker} --ca ${certFile}`)
+  await run(`topics --list --bootstrap-server ${broker} ${store}`)
+  await run(`queues --send q --create --url ${url} --ca ${certFile}`)
+  await run(`queues --read q --url ${url}?cacertfile=${certFile}`)
+})

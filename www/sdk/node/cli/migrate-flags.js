@@ -1,6 +1,7 @@
 // Checks the flags of `npx tabmq migrate`. Errors never repeat an address, because it may contain a password.
 import { existsSync, readFileSync } from 'node:fs'
 import { placeAt } from '../../base/index.js'
+import { textOf } from '../config/text-files.js'
 import { number, printable, read, wrong as wrongUsage } from './arguments.js'
 import { MIGRATE } from './flags.js'
 import { helpOf } from './help.js'
@@ -99,7 +100,7 @@ function connectionOf(brokers, values, prefix) {
 function certificateOf(path, flag) {
   if (path === undefined) return undefined
   try {
-    const pem = readFileSync(path, 'utf8')
+    const pem = textOf(readFileSync(path))
     if (pem.includes('CERTIFICATE-----')) return pem
   } catch (error) {
     wrong(`${flag}: ${path} can't be read (${error.code})`)

@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import { dirname, join, sep } from 'node:path'
 import { getSystemErrorMap } from 'node:util'
 import { JOURNAL_TOPIC } from '../../base/index.js'
+import { jsonText } from '../config/json-text.js'
 import { removeFile } from '../folder/remove.js'
 import { rename } from '../folder/rename.js'
 import { read, refuse, wrong } from './arguments.js'
@@ -45,7 +46,7 @@ export async function run(args) {
 function brokerCount(dataDir) {
   const folders = fs.readdirSync(dataDir).filter((name) => /^broker-\d+$/.test(name)).length
   try {
-    return JSON.parse(fs.readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).catalog.brokers.length || folders
+    return JSON.parse(jsonText(fs.readFileSync(join(dataDir, 'tabmq.json')))).catalog.brokers.length || folders
   } catch {
     return folders
   }

@@ -1,6 +1,7 @@
 // The options `users` and `tls`. No error has a password or a key in it.
 import { X509Certificate, createPrivateKey } from 'node:crypto'
 import { TabmqOptionError } from '../../base/index.js'
+import { textOf } from '../config/text-files.js'
 import { builtin } from './builtin.js'
 
 const USERS_MAX = 1000
@@ -45,7 +46,7 @@ export const SECURITY_OPTIONS = {
 export function checkSecurity({ users, tls }) {
   return {
     users: users && checkUsers(Object.entries(users)),
-    tls: tls && { ...tls, ...checkPair(textOf(tls.cert), textOf(tls.key)) },
+    tls: tls && { ...tls, ...checkPair(pemText(tls.cert), pemText(tls.key)) },
   }
 }
 
@@ -88,5 +89,5 @@ function parsed(parse, reason) {
 }
 
 /** @param {Pem} pem */
-const textOf = (pem) =>
-  typeof pem === 'string' ? pem : Buffer.from(pem.buffer, pem.byteOffset, pem.byteLength).toString()
+const pemText = (pem) =>
+  typeof pem === 'string' ? pem : textOf(Buffer.from(pem.buffer, pem.byteOffset, pem.byteLength))

@@ -3,6 +3,7 @@ import { connectKafka } from '../../../index.js'
 import { placeAt } from '../../../base/index.js'
 import { certificatesIn, pairIn, pemOfStore } from '../../config/services/certificates.js'
 import { usersInJaas } from '../../config/services/kafka-users.js'
+import { textOf } from '../../config/text-files.js'
 import { connectionFailure, saslOf } from '../login-flags.js'
 import { ending, warn } from './output.js'
 import { checked, fileOf, wrong } from './usage.js'
@@ -74,12 +75,13 @@ export function tlsOf({ ca }, properties, prefix = 'ssl') {
     : (store(`${prefix}.truststore`, false) ??
       properties.text(`${prefix}.truststore.certificates`) ??
       properties.file(`${prefix}.ca.location`))
+  const pem = Buffer.isBuffer(trusted) ? textOf(trusted) : trusted
   const source = ca ? '--ca' : `${prefix}.truststore`
   const keyPassword = properties.text(`${prefix}.key.password`)
   const own = store(`${prefix}.keystore`, keyPassword)
   return {
-    ...(trusted !== undefined && {
-      ca: checked(source, () => certificatesIn(String(trusted))).join('') || wrong(`${source}: has no certificate`),
+    ...(pem !== undefined && {
+      ca: checked(source, () => certificatesIn(pem)).join('') || wrong(`${source}: has no certificate`),
     }),
     ...(own !== undefined &&
       (pairIn(own, keyPassword) ?? wrong(`${prefix}.keystore: has no readable key with a certificate`))),

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { X509Certificate, createPrivateKey } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { runInNewContext } from 'node:vm'
+import { textOf } from '../text-files.js'
 
 /** @typedef {import('../../security/options.js').Tls} Tls */
 
@@ -17,7 +18,8 @@ const decrypted = new Map()
  * @param {Buffer} bytes @param {string} [password] @param {string | false} [keyPassword] false for a truststore
  */
 export function pemOfStore(bytes, password = '', keyPassword = password) {
-  if (bytes.includes('-----BEGIN ')) return bytes.toString()
+  const text = textOf(bytes)
+  if (text.includes('-----BEGIN ')) return text
   /** @type {typeof import('./keystores.cjs')} */
   const { toPem } = createRequire(import.meta.url)('./keystores.cjs')
   const id = JSON.stringify([bytes.toString('base64'), password, keyPassword])

@@ -1,10 +1,11 @@
 // The URLs of a RabbitMQ target and of management APIs. No error quotes a URL, since it may have a password.
 import { readFileSync } from 'node:fs'
 import { TabmqOptionError } from '../../../base/index.js'
+import { textOf } from '../../config/text-files.js'
 
 /**
  * @typedef {{ username: string, password: string }} Login
- * @typedef {{ ca?: string | Buffer, cert?: Buffer, key?: Buffer, servername?: string }} Tls
+ * @typedef {{ ca?: string, cert?: string, key?: string, servername?: string }} Tls
  * @typedef {Login & { isSecure: boolean, host: string, port: number, vhost: string, tls: Tls, heartbeat: number,
  *   ignored: string[] }} Address `ignored`: the query parameters without an effect
  * @typedef {Login & { url: URL, tls: Tls }} ApiAddress
@@ -27,7 +28,7 @@ export function addressOf(given, ca) {
     const path = query.get(FILES[option])
     if (path !== null && !isSecure) throw new TabmqOptionError('to', `${FILES[option]} needs amqps://`)
     try {
-      if (path !== null) tls[option] = readFileSync(path)
+      if (path !== null) tls[option] = textOf(readFileSync(path))
     } catch (error) {
       throw new TabmqOptionError('to', `its ${FILES[option]} can't be read: ${error.message}`)
     }
