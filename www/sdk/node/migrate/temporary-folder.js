@@ -15,6 +15,8 @@ const NAME = /^tabmq-migrate-(\d+)-\w{6}$/
 const LOCKED_WITHIN_MS = 60000
 /** What brokers need beside their records: the reserves, and the metadata. */
 const SPARE_BYTES = 16 << 20
+/** The environment variable that moves the folder for temporary files. */
+export const TEMP_VARIABLE = process.platform === 'win32' ? 'TEMP' : 'TMPDIR'
 const SIGNALS = /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])
 /** Marks the signal handlers of all copies of the package in a process. */
 const HANDLER = Symbol.for('tabmq.temporaryFolders')
@@ -142,6 +144,6 @@ function freeBytes(path) {
 /** @param {string} parent @param {Error} cause */
 export const unusable = (parent, cause) =>
   new KafkaJSNonRetriableError(
-    `The folder for temporary files, ${parent}, can't be used: ${cause.message}. Set TMPDIR to a folder with free space.`,
+    `The folder for temporary files, ${parent}, can't be used: ${cause.message}. Set ${TEMP_VARIABLE} to a folder with free space.`,
     { cause },
   )

@@ -8,6 +8,7 @@ import init, { JournalExport, throwPanics } from '../../../queues.js'
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError, breaks } from '../../../base/index.js'
 import { BatchReader, decodeBatches } from '../../../kafka/index.js'
 import { compile, wasmFile } from '../../../platform/index.js'
+import { TEMP_VARIABLE } from '../temporary-folder.js'
 
 /** A running server trims its journal, and may overtake the reader. */
 const PASSES_MAX = 5
@@ -264,7 +265,7 @@ function usingFile(use) {
   try {
     return use()
   } catch (error) {
-    const text = `Can't keep a copy of the queues in ${tmpdir()}: ${error.message}. Set TMPDIR to a folder with more room.`
+    const text = `Can't keep a copy of the queues in ${tmpdir()}: ${error.message}. Set ${TEMP_VARIABLE} to a folder with more room.`
     throw new KafkaJSNonRetriableError(text, { cause: error })
   }
 }
