@@ -360,7 +360,8 @@ impl Codec {
         }
         #[cfg(test)]
         if let Io::Invent(rng) = &mut self.io {
-            return Some(rng.below(3) as usize).filter(|_| !nullable || rng.below(3) > 0);
+            let length = rng.below(3) as usize;
+            return (!nullable || rng.below(3) > 0).then_some(length);
         }
         let read = match size {
             _ if self.flexible => i64::from(self.get_varint()) - 1,

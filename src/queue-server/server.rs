@@ -295,7 +295,7 @@ impl Server {
     /// The next output.
     pub fn poll_output(&mut self) -> Output {
         let kafka = self.brokers.pop().map(Output::Kafka);
-        let outputs = Some(&mut self.outputs).filter(|_| self.resumed_at.is_none());
+        let outputs = self.resumed_at.is_none().then_some(&mut self.outputs);
         kafka.or_else(|| outputs?.pop_front()).unwrap_or(Output::Wait(self.wake_at))
     }
 

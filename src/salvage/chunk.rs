@@ -72,7 +72,7 @@ impl Contents {
                 self.batches.push(Batch { header, bytes: batch, is_sealed, follows });
             } else if is_sealed {
                 at += batch.len();
-                self.lost_records.extend(Some(header).filter(|_| batch.len() != MARKER_BYTES));
+                self.lost_records.extend((batch.len() != MARKER_BYTES).then_some(header));
             } else {
                 budget = budget.saturating_sub(if belongs { batch.len() } else { 0 });
                 at += 1;

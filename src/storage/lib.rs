@@ -179,7 +179,7 @@ async fn read_ends(
             } else if let Some(last) = chunks.last() {
                 progress.at = last.base.plus(1);
                 take(progress.log, chunks);
-                waiting.extend(Some(progress).filter(|_| !is_all));
+                waiting.extend((!is_all).then_some(progress));
             }
         }
     }

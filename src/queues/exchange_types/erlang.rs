@@ -57,9 +57,8 @@ fn add_binary(hash: u32, bytes: &[u8]) -> u32 {
         bytes.iter().skip(at).take(4).rfold(0, |word: u32, byte| word << 8 | u32::from(*byte))
     };
     let add = |state: [u32; 3], words: [u32; 3]| mix([0, 1, 2].map(|at| state[at].wrapping_add(words[at])));
-    let blocks = bytes.chunks_exact(12);
-    let rest = blocks.remainder();
-    let state = blocks.fold([GOLDEN_RATIO, GOLDEN_RATIO, seed], |state, block| {
+    let (blocks, rest) = bytes.as_chunks::<12>();
+    let state = blocks.iter().fold([GOLDEN_RATIO, GOLDEN_RATIO, seed], |state, block| {
         add(state, [0, 4, 8].map(|at| word(block, at)))
     });
     add(state, [word(rest, 0), word(rest, 4), (word(rest, 8) << 8).wrapping_add(bytes.len() as u32)])[2]

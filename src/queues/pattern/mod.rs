@@ -67,7 +67,11 @@ impl Pattern {
     pub fn matches_each(&self, names: &[&str]) -> Option<Vec<bool>> {
         let bytes: usize = names.iter().map(|name| name.len()).sum();
         let (limit, mut steps) = (bytes.saturating_mul(LIST_STEPS_PER_BYTE).saturating_add(LIST_STEPS), 0);
-        names.iter().map(|name| Some(self.search(name, &mut steps)).filter(|_| steps <= limit)).collect()
+        let matches = |name: &&str| {
+            let is_match = self.search(name, &mut steps);
+            (steps <= limit).then_some(is_match)
+        };
+        names.iter().map(matches).collect()
     }
 
     pub(crate) fn is_linear(&self) -> bool {

@@ -34,7 +34,7 @@ fn any_op(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
         3 => IoOp::Truncate { log, to: to.plus(1), keep: Some(chunk), rows },
         4 => IoOp::Truncate { log, to: Offset(end), keep: model.last_chunk(log), rows },
         5 | 6 => {
-            let chunks = Vec::from_iter(Some(chunk).filter(|_| from < to && rng.below(2) == 0));
+            let chunks = Vec::from_iter((from < to && rng.below(2) == 0).then_some(chunk));
             IoOp::Rewrite { log, from, to, chunks, rows, gone: vec![one] }
         }
         7 => IoOp::WriteMeta { key: "key".into(), value: second, flush: false },

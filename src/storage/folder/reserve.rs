@@ -51,8 +51,8 @@ fn size_in(space: Space) -> u64 {
 /// With noise, which a file system can't compress.
 fn fill(files: &mut dyn Files, from: u64, to: u64) -> Result<(), IoError> {
     let (mut rng, mut noise) = (Rng::new(from), vec![0; (to - from) as usize]);
-    for word in noise.chunks_exact_mut(8) {
-        word.copy_from_slice(&rng.next_u64().to_le_bytes());
+    for word in noise.as_chunks_mut().0 {
+        *word = rng.next_u64().to_le_bytes();
     }
     files.write(FileId::RESERVE, from, &noise)
 }

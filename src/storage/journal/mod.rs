@@ -250,7 +250,7 @@ impl Journal {
             state.unreadable.clear();
             state.bytes -= state.sizes.drain(..round.entries).sum::<usize>();
         }
-        state.round = Some(round).filter(|_| !is_last);
+        state.round = (!is_last).then_some(round);
         Ok(is_last)
     }
 
