@@ -1,7 +1,7 @@
 // Finds internals that `tabmq::` reaches although no release has them. rustdoc would take minutes, so this reads the lines
 // that rustfmt has laid out, and misses names that macros compose.
 import { readFileSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { readChecks } from './api-file.mjs'
 
 const EXPORT = /pub mod (\w+) \{|pub use tabmq_(\w+)((?:::\w+)*)::\{?([^;}]+)\}?;|\}|\bpub .*/g
@@ -22,7 +22,8 @@ function exportsOf(text) {
       const crate = from.replaceAll('_', '-')
       return list.match(/[^\s,][^\n,]*/g).map((entry) => {
         const [name, alias = name] = entry.split(' as ')
-        return { crate, name, path: [...modules, alias].join('::'), source: join(crate, ...inner.split('::'), name) }
+        const source = `${crate}${inner.replaceAll('::', '/')}/${name}`
+        return { crate, name, path: [...modules, alias].join('::'), source }
       })
     },
   )
@@ -44,6 +45,7 @@ export function additions(source) {
   }
   // src/api is the documented API, which may grow.
   const files = readdirSync(source, { recursive: true, encoding: 'utf8' })
+    .map((file) => file.replaceAll(sep, '/'))
     .filter((file) => file.endsWith('.rs') && !/^api\/|\btests\b/.test(file))
     .map((file) => {
       const text = readFileSync(join(source, file), 'utf8')
