@@ -88,8 +88,11 @@ test('a router is built by clicking, compared, and opened from its link', { time
   assert.ok(heading >= 13, `${heading} px`)
   if (size) await page.setViewportSize(size)
 
+  // A commit just before the kill would leave nothing to repeat.
+  await services(page).put({ ...(await services(page).get('router')), options: { commitInterval: 3_600_000 } })
   const [kafka] = await compare(page, 'router')
   assert.deepEqual([kafka[0], kafka[4]], [100, 0])
+  assert.ok(kafka[5] > 0, 'the killed router repeats what it had not committed')
   await says(page, '[data-compared] h2', /router killed halfway/)
   await picture(page, 'map-compare-crash.png')
   assert.deepEqual(await services(page).stateOf('router'), state)
