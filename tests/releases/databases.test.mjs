@@ -4,7 +4,8 @@ import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { DATABASE_VERSION } from '../../www/sdk/base/versions.js'
 import { formatsOf } from './formats.mjs'
-import { RELEASES, inTab, startRelease, storedBy } from './harness.mjs'
+import { RELEASES, inTab, since, startRelease, storedBy } from './harness.mjs'
+import { RAN } from './pages/jobs.js'
 import { ENGINES, fromRoot, openChromium } from '../support/browser.mjs'
 import { openPage, picture, says } from '../support/page.mjs'
 
@@ -35,6 +36,7 @@ for (const commit of RELEASES)
         await inTab(page, 'shop', 'open')
         assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
         if (jobs) assert.deepEqual(await inTab(page, 'shop-queues', 'take', 10), jobs)
+        if (since('7b325069').includes(commit)) assert.deepEqual(await inTab(page, 'shop-jobs', 'run'), RAN)
         assert.deepEqual(await inTab(page, 'shop', 'useEveryFeature'), ['committed', 'committed'])
         assert.equal(await page.evaluate(() => globalThis.cluster.addBroker()), 4)
         await page.reload()

@@ -6,14 +6,14 @@ import { LabRun, initSync, playLesson } from '../../dist/lab/lab.js'
 import { unpack } from '../../www/sdk/archive.js'
 import { textOf, unpacked } from '../../www/js/lab/address.js'
 import { checkServices } from '../../www/js/services/check.js'
-import { decode, encode } from '../../www/js/setups/scenario.js'
+import { decode, encode, parseFile } from '../../www/js/setups/scenario.js'
 import { contentsOf, recordsOf } from '../support/contents.mjs'
 import { open } from '../support/node.mjs'
-import { RELEASES } from './harness.mjs'
+import { RELEASES, since } from './harness.mjs'
 
 const fileOf = (release, name) => readFile(new URL(`./${release}/files/${name}`, import.meta.url))
-const inLink = async (release, name) =>
-  new URLSearchParams(String(await fileOf(release, `${name}.link`)).split('?')[1]).get(name)
+const inLink = async (release, name, file = `${name}.link`) =>
+  new URLSearchParams(String(await fileOf(release, file)).split('?')[1]).get(name)
 
 const ORDERS = [0, 1].map((partition) =>
   Array.from({ length: 6 }, (_, offset) => {
@@ -98,7 +98,7 @@ for (const release of RELEASES) {
   test(`the scenario link of ${release} means what it meant`, async () => {
     const { scenario, unknown } = decode(await inLink(release, 'scenario'))
     // Since 0.4.0, the releases have made their links from the same setup.
-    if (RELEASES.indexOf(release) >= RELEASES.indexOf('322de5ff'))
+    if (since('322de5ff').includes(release))
       return assert.deepEqual(
         [scenario, unknown],
         [withServices(JSON.parse(String(await fileOf('322de5ff', '../scenario.json')))), []],
@@ -123,6 +123,16 @@ for (const release of RELEASES) {
     assert.deepEqual(decode(encode(scenario)).scenario, scenario)
   })
 }
+
+for (const release of since('7b325069'))
+  test(`the link and the setup file of ${release} with a handler mean what they meant`, async () => {
+    // Unlike these two, the saved services have their default values too.
+    const values = JSON.parse(String(await fileOf(release, 'local-storage.handlers.json')))
+    const saved = JSON.parse(values['tabmq.clients/playground/rabbitmq']).services.map(({ service }) => service)
+    const linked = decode(await inLink(release, 'scenario', 'scenario.handlers.link'))
+    assert.deepEqual([linked.scenario.rabbitmq[0].services, linked.unknown], [saved, []])
+    assert.deepEqual(parseFile(String(await fileOf(release, 'setup.handlers.json'))), linked)
+  })
 
 const lab = readFile(new URL('../../dist/lab/lab_bg.wasm', import.meta.url)).then((module) => initSync({ module }))
 /** The texts of a file and of a link. */

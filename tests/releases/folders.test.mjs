@@ -4,11 +4,14 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
+import { openJobs } from '../../dist/sdk/jobs.node.js'
 import { scratch, valuesOf } from '../package/node/folder-tools.mjs'
 import { api } from '../package/node/queue-tools.mjs'
 import { contentsOf, recordsOf } from '../support/contents.mjs'
 import { open, sendTo, until } from '../support/node.mjs'
-import { checkJobs } from './jobs.mjs'
+import { checkAmqp1 } from './amqp1.mjs'
+import { since } from './harness.mjs'
+import { RAN, run } from './pages/jobs.js'
 import { checkQueues } from './queues.mjs'
 import { checkSchemas } from './schemas.mjs'
 
@@ -50,12 +53,16 @@ test('a data folder of version 2 opens, and gets the current version', async (t)
   assert.deepEqual([await valuesOf(await open(t, options), 'orders'), stored().version], [[Buffer.from('one')], 4])
 })
 
-for (const release of ['3576a2af', '322de5ff', '75605cbf']) {
+const checkJobs = async (cluster) => assert.deepEqual(await run(await openJobs(cluster, 'uploads'), until), RAN)
+
+for (const release of since('3576a2af')) {
+  const isSince = (commit) => since(commit).includes(release)
   const check = async (t, cluster) => {
-    await checkQueues(t, cluster)
-    if (release !== '75605cbf') return
+    const amqpUrl = await checkQueues(t, cluster)
+    if (!isSince('75605cbf')) return
     await checkJobs(cluster)
-    await checkSchemas(cluster)
+    await checkSchemas(cluster, isSince('7b325069'))
+    if (isSince('7b325069')) await checkAmqp1(t, amqpUrl)
   }
 
   test(`a data folder of ${release} opens whole, with its queues`, async (t) => {
@@ -72,6 +79,13 @@ for (const release of ['3576a2af', '322de5ff', '75605cbf']) {
     await check(t, cluster)
   })
 }
+
+for (const release of since('7b325069'))
+  test(`a snapshot of ${release} from a browser is restored with the files of its jobs`, async (t) => {
+    const cluster = await open(t, { config: { 'log.retention.ms': -1 } })
+    await cluster.restore(kept(`${release}/job-files.zip.gz`))
+    await checkJobs(cluster)
+  })
 
 // The classic queue has 50 messages. Its policy has `delivery-limit`, and outranks a general one with a `max-length` of 10.
 test('a queue of 3576a2af keeps a policy that it would skip today, and so its messages', async (t) => {

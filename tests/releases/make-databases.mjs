@@ -1,7 +1,6 @@
 // Lets a release fill a cluster in Chromium, and keeps its databases beside what they must contain:
 //
-//   node tests/releases/make-databases.mjs COMMIT DIST
-import { existsSync } from 'node:fs'
+//   node tests/releases/make-databases.mjs COMMIT DIST      writes databases.json.gz and job-files.zip.gz in tests/releases/COMMIT/
 import { mkdir, writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { test } from 'node:test'
@@ -15,9 +14,11 @@ test(`${commit} fills a cluster`, { timeout: 300_000 }, async (t) => {
   const site = await startRelease(t, resolve(dist))
   const page = await (await openChromium(t)).open(site.blank)
   const contents = await inTab(page, 'shop', 'fill')
-  const jobs = existsSync(resolve(dist, 'sdk/amqp.js')) ? await inTab(page, 'shop-queues', 'fill') : undefined
+  const jobs = await inTab(page, 'shop-queues', 'fill')
+  const snapshot = Buffer.from(await inTab(page, 'shop-jobs', 'fill'), 'base64')
   await page.reload()
   const databases = await inTab(page, 'dump', 'dump')
   await mkdir(new URL('.', databasesOf(commit)), { recursive: true })
   await writeFile(databasesOf(commit), gzipSync(JSON.stringify({ contents, jobs, databases }), { level: 9 }))
+  await writeFile(new URL('job-files.zip.gz', databasesOf(commit)), gzipSync(snapshot, { level: 9 }))
 })

@@ -2,7 +2,6 @@
 // script as that release has it:
 //
 //   node tests/releases/make-files.mjs COMMIT DIST      writes tests/releases/COMMIT/files/
-import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
@@ -10,8 +9,9 @@ import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
 import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { saved, visit } from '../page/lab/tools.mjs'
+import { services } from '../page/services.mjs'
 import { linkIsOpen } from '../page/views/exported.mjs'
-import { closeDialogs, goTo, ready, says, wholeLinkMadeIn } from '../support/page.mjs'
+import { becomes, closeDialogs, goTo, ready, says, wholeLinkMadeIn } from '../support/page.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -46,6 +46,19 @@ const SCENARIO = {
       producers: [{ name: 'desk', message: { to: { kind: 'topic', name: 'news' } }, everyMs: 5000 }],
     },
   ],
+}
+
+/** Services that need version 5 of a link, and version 3 of the saved services. */
+const TALLY = {
+  name: 'tally',
+  inputs: [{ kind: 'exchange', name: 'amq.topic', routingKey: '#', alias: 'orders' }],
+  handler: 'state[message.routingKey] = [...(state[message.routingKey] ?? []), input]',
+}
+const TILL = {
+  name: 'till',
+  outputs: [{ kind: 'exchange', name: 'amq.topic', routingKey: '{tea|cake}' }],
+  rate: 100,
+  count: 2,
 }
 
 /** Runs in the page. Its topics have several segments, deleted records, gaps from compaction, and transactions. */
@@ -101,6 +114,20 @@ async function copiedLink(page) {
 }
 
 /** @param {Page} page */
+async function shared(page) {
+  const { hash } = new URL(await wholeLinkMadeIn(page))
+  const setup = await readFile(await saved(page, '[data-do=save-setup]'))
+  await closeDialogs(page)
+  return { link: hash, setup }
+}
+
+/** The values of localStorage whose keys begin so, as JSON. @param {Page} page */
+async function storedIn(page, prefix = '') {
+  const values = await page.evaluate(() => Object.entries(localStorage).sort())
+  return `${JSON.stringify(Object.fromEntries(values.filter(([key]) => key.startsWith(prefix))), null, 2)}\n`
+}
+
+/** @param {Page} page */
 async function ofCluster(page) {
   await page.evaluate(fill)
   await goTo(page, 'cluster')
@@ -113,10 +140,24 @@ async function ofCluster(page) {
   await linkIsOpen(page)
   // Play stores the queues' colours when it draws them.
   await page.waitForSelector('[data-node="queue:billing"]')
-  const { hash } = new URL(await wholeLinkMadeIn(page))
-  const setup = await readFile(await saved(page, '[data-do=save-setup]'))
-  await closeDialogs(page)
-  return { 'snapshot.zip': snapshot, 'topic.zip': topic, 'scenario.link': hash, 'setup.json': setup }
+  const { link, setup } = await shared(page)
+  return { 'snapshot.zip': snapshot, 'topic.zip': topic, 'scenario.link': link, 'setup.json': setup }
+}
+
+/** Only a cluster on IndexedDB saves its services. @param {Page} page */
+async function ofHandlers(page) {
+  await page.goto(new URL('/?demo=off&lang=en#/map/rabbitmq', page.url()).href)
+  await ready(page)
+  const system = services(page, 'rabbitmq')
+  await system.put(TALLY)
+  await system.allow('tally')
+  await becomes(async () => (await system.status('tally')).state, 'running')
+  await system.put(TILL)
+  await becomes(async () => (await system.stateOf('tally')).rows.length, 2)
+  await system.stop('till')
+  const { link, setup } = await shared(page)
+  const values = await storedIn(page, 'tabmq.clients/playground/rabbitmq')
+  return { 'scenario.handlers.link': link, 'setup.handlers.json': setup, 'local-storage.handlers.json': values }
 }
 
 /** @param {Page} page */
@@ -146,19 +187,20 @@ async function ofSettings(page) {
   await visit(page, '#/code')
   await page.fill('.cm-content', 'console.log("mine")')
   await page.selectOption('[name=lang]', 'ko')
-  const values = await page.evaluate(() => Object.entries(localStorage).sort())
-  return { 'local-storage.json': `${JSON.stringify(Object.fromEntries(values), null, 2)}\n` }
+  return { 'local-storage.json': await storedIn(page) }
 }
 
-/** @param {import('node:test').TestContext} t @param {string} dist @returns {Promise<Record<string, Buffer | string>>} */
+/** @param {import('node:test').TestContext} t @param {string} dist */
 export async function filesOf(t, dist) {
   const site = await startSite(t, { '/': dist })
   // The page of an older release has an inline import map.
   const browser = await openChromium(t, { options: { permissions: ['clipboard-write'], bypassCSP: true } })
   const page = await browser.open(`${site.url}/?demo=off&lang=en&storage=memory#/share`)
   await ready(page)
-  const files = await ofCluster(page)
-  return { ...files, ...(existsSync(join(dist, 'lab')) && (await ofLab(page))), ...(await ofSettings(page)) }
+  /** @type {Record<string, Buffer | string>} */
+  const files = {}
+  for (const write of [ofCluster, ofLab, ofSettings, ofHandlers]) Object.assign(files, await write(page))
+  return files
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1]).href) {

@@ -8,8 +8,9 @@ import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import { filesIn, scratch } from '../package/node/folder-tools.mjs'
 import { contentsOf } from '../support/contents.mjs'
-import { defer, fromRoot, open } from '../support/node.mjs'
-import { fillJobs } from './jobs.mjs'
+import { defer, fromRoot, open, until } from '../support/node.mjs'
+import { fillAmqp1 } from './amqp1.mjs'
+import { fill as fillJobs } from './pages/jobs.js'
 import { fillQueues } from './queues.mjs'
 import { fillSchemas } from './schemas.mjs'
 
@@ -33,8 +34,8 @@ test(`${commit} fills a data folder`, { timeout: 300_000 }, async (t) => {
   await admin.deleteTopics({ topics: ['deleted'] })
   await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '15' }] })
   await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 1, offset: '3' }] })
-  await fillQueues(t, cluster)
-  await fillJobs(cluster, openJobs)
+  await fillAmqp1(t, await fillQueues(t, cluster))
+  await fillJobs(await openJobs(cluster, 'uploads'), until)
   await fillSchemas(cluster, openRegistry)
   // `contentsOf` decodes with the wasm of this build, which a cluster must have loaded.
   await open(t, { brokers: 1, config: {} })

@@ -47,20 +47,20 @@ async function connect(t, cluster, options = {}) {
   const { channel: team } = await client(t, `amqp://ann:secret@${new URL(amqpUrl).host}/team`)
   const stomp = await Stomp.open(stompUrl, { 'client-id': 'reader' })
   defer(t, () => stomp.socket.destroy())
-  return { channel, team, stomp, managementUrl }
+  return { channel, team, stomp, amqpUrl, managementUrl }
 }
 
 /** @param {import('amqplib').Channel} channel @param {string} name @returns {Promise<import('amqplib').GetMessage>} */
 const next = async (channel, name) => (await until(`${name} has a message`, () => channel.get(name))) || assert.fail()
 
-/** @param {TestContext} t @param {Cluster} cluster */
+/** Returns the address of the AMQP port. @param {TestContext} t @param {Cluster} cluster */
 export async function fillQueues(t, cluster) {
   await cluster
     .kafka()
     .admin()
     .createTopics({ topics: [{ topic: 'tasks', numPartitions: 1 }] })
   await sendTo(cluster.kafka().producer(), 'tasks', 'done', 'open')
-  const { channel, team, stomp } = await connect(t, cluster, { definitions: DEFINITIONS })
+  const { channel, team, stomp, amqpUrl } = await connect(t, cluster, { definitions: DEFINITIONS })
   const publish = (name, body, options = {}, on = channel) => {
     on.sendToQueue(name, Buffer.from(body), { persistent: true, ...options })
     return on.waitForConfirms()
@@ -79,11 +79,12 @@ export async function fillQueues(t, cluster) {
   for (const lang of ['en', 'ko']) await send('/topic/news', `news in ${lang}`, { lang })
   await send('/queue/invoices', 'grouped', { JMSXGroupID: 'ann', priority: 7 })
   await send('/queue/invoices', 'scheduled', { AMQ_SCHEDULED_DELAY: CENTURY_MS })
+  return amqpUrl
 }
 
-/** Takes all messages. @param {TestContext} t @param {Cluster} cluster */
+/** Takes all messages, and returns the address of the AMQP port. @param {TestContext} t @param {Cluster} cluster */
 export async function checkQueues(t, cluster) {
-  const { channel, team, stomp, managementUrl } = await connect(t, cluster)
+  const { channel, team, stomp, amqpUrl, managementUrl } = await connect(t, cluster)
   const has = async (name, bodies, on = channel) => {
     const messages = []
     while (messages.length < bodies.length) messages.push(await next(on, name))
@@ -114,4 +115,5 @@ export async function checkQueues(t, cluster) {
   assert.deepEqual([String(body), headers.JMSXGroupID, headers.priority], ['grouped', 'ann', '7'])
   const schedules = await fetch(`${managementUrl}/api/tabmq/jms/schedules`, { headers: GUEST })
   assert.match(await schedules.text(), /"scheduled"/)
+  return amqpUrl
 }

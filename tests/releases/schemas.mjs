@@ -1,6 +1,7 @@
 // A registry with each kind of record of `_schemas`. `fillSchemas` runs with a release, `checkSchemas` with this build.
 import assert from 'node:assert/strict'
 import { openRegistry } from '../../dist/sdk/registry.node.js'
+import { Schema } from '../package/registry/fuzz/instance.mjs'
 
 /** @typedef {import('../../dist/sdk/node.js').Cluster} Cluster */
 
@@ -14,6 +15,20 @@ const SCHEMAS = {
   order: {
     schemaType: 'PROTOBUF',
     schema: 'syntax = "proto3";\n\nmessage Order {\n  map<string, string> labels = 1;\n}\n',
+  },
+  // Version 2 of a Protobuf text, with a message after a map.
+  bill: {
+    schemaType: 'PROTOBUF',
+    schema: `// Message indexes do not count the entries of map<> fields.
+syntax = "proto3";
+
+message Bill {
+  map<string, string> labels = 1;
+  message Paid {
+    string id = 1;
+  }
+}
+`,
   },
   hidden: { schemaType: 'JSON', schema: '{"type":"object"}' },
   gone: { schema: '"long"' },
@@ -40,17 +55,24 @@ export async function fillSchemas(cluster, open) {
   await registry.close()
 }
 
-/** @param {Cluster} cluster */
-export async function checkSchemas(cluster) {
+/** @param {Cluster} cluster @param {boolean} hasBill false for 0.5.0 */
+export async function checkSchemas(cluster, hasBill) {
   const registry = await openRegistry(cluster)
   const call = callsOf(registry)
-  assert.deepEqual(await call('GET', 'subjects'), ['address', 'customer', 'order'])
-  for (const [at, [subject, schema]] of Object.entries(SCHEMAS).slice(0, -1).entries()) {
+  const stored = Object.entries(SCHEMAS).filter(([subject]) => hasBill || subject !== 'bill')
+  assert.deepEqual(await call('GET', 'subjects'), ['address', ...(hasBill ? ['bill'] : []), 'customer', 'order'])
+  for (const [at, [subject, schema]] of stored.slice(0, -1).entries()) {
     const found = await call('POST', `subjects/${subject}?deleted=true`, schema)
     assert.deepEqual([found.id, found.schema], [at + 1, schema.schema])
   }
+  if (hasBill) {
+    const { id, schema } = await call('GET', 'subjects/bill/versions/1')
+    const indexes = new Schema('PROTOBUF', schema, []).encode('{}', id, 'Bill.Paid').subarray(6)
+    assert.deepEqual([...indexes], [0, 0], "the map's entry does not count")
+  }
   assert.equal((await call('GET', 'config/order')).compatibilityLevel, 'FULL')
   assert.equal((await call('GET', 'mode/address')).mode, 'READONLY')
-  assert.equal((await call('POST', 'subjects/new/versions', { schema: '"int"' })).id, 6, 'no id is used twice')
+  const { id } = await call('POST', 'subjects/new/versions', { schema: '"int"' })
+  assert.equal(id, stored.length + 1, 'no id is used twice')
   await registry.close()
 }

@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
+import { since } from '../../releases/harness.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
 import { services } from '../services.mjs'
 import { QueueLog, record } from './client-logs.mjs'
+import { api } from './queue-tools.mjs'
 
 const BROKERS = ['kafka', 'rabbitmq', 'activemq']
 const KEYS = 3
@@ -195,5 +197,25 @@ for (const [version, commit] of Object.entries({ '0.4.0': '322de5ff', '0.5.0': '
       () => page.evaluate(() => Object.keys(localStorage).filter((key) => key.includes('/kafka'))),
       ['tabmq.clients/playground/kafka'],
     )
+    assert.equal(await page.locator('.toast.bad').count(), 0)
+  })
+
+for (const commit of since('7b325069'))
+  test(`a handler that ${commit} has saved goes on with its state, and needs no new consent`, async (t) => {
+    const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
+    // The page drops the services of a virtual host that is gone.
+    await api(page, 'PUT', 'vhosts/play', {})
+    const file = fromRoot(`tests/releases/${commit}/files/local-storage.handlers.json`)
+    const values = JSON.parse(await readFile(file, 'utf8'))
+    await page.evaluate((values) => void Object.assign(localStorage, values), values)
+    await page.goto(page.url().replace(/#.*/, '&again#/rabbitmq/play'))
+    await ready(page)
+    const system = services(page, 'rabbitmq')
+    const saved = JSON.parse(values['tabmq.clients/playground/rabbitmq']).services.map(({ service }) => service)
+    assert.deepEqual(await system.list(), saved)
+    await becomes(async () => (await system.status('tally')).state, 'running')
+    await system.start('till')
+    const rows = ['cake', 'tea'].map((key) => ({ key, json: '["orders","orders"]' }))
+    await becomes(async () => (await system.stateOf('tally')).rows, rows)
     assert.equal(await page.locator('.toast.bad').count(), 0)
   })

@@ -6,14 +6,17 @@ const done = (request) =>
     request.onerror = request.onabort = () => reject(request.error)
   })
 
-const plain = (value) =>
-  value instanceof Uint8Array
-    ? { base64: value.toBase64?.() ?? btoa(Array.from(value, (byte) => String.fromCharCode(byte)).join('')) }
-    : value
-const revived = (value) =>
-  value?.base64 === undefined
-    ? value
-    : (Uint8Array.fromBase64?.(value.base64) ?? Uint8Array.from(atob(value.base64), (c) => c.charCodeAt(0)))
+async function plain(value) {
+  if (value instanceof Blob) return { blob: await plain(new Uint8Array(await value.arrayBuffer())) }
+  if (!(value instanceof Uint8Array)) return value
+  return { base64: value.toBase64?.() ?? btoa(Array.from(value, (byte) => String.fromCharCode(byte)).join('')) }
+}
+
+function revived(value) {
+  if (value?.blob) return new Blob([revived(value.blob)])
+  if (value?.base64 === undefined) return value
+  return Uint8Array.fromBase64?.(value.base64) ?? Uint8Array.from(atob(value.base64), (c) => c.charCodeAt(0))
+}
 
 /** `[{ name, version, stores: { STORE: [[key, value], …] } }, …]`, by name. */
 export async function dump() {
@@ -24,7 +27,7 @@ export async function dump() {
     for (const store of database.objectStoreNames) {
       const rows = database.transaction(store).objectStore(store)
       const [keys, values] = await Promise.all([done(rows.getAllKeys()), done(rows.getAll())])
-      stores[store] = keys.map((key, at) => [key, plain(values[at])])
+      stores[store] = await Promise.all(keys.map(async (key, at) => [key, await plain(values[at])]))
     }
     databases.push({ name, version: database.version, stores })
     database.close()
@@ -50,5 +53,7 @@ export async function load(databases) {
 /** The name of the error with which each database refuses a build that knows this version. */
 export async function refusals(version) {
   const opened = async ({ name }) => (await done(indexedDB.open(name, version))).close()
-  return Promise.all((await indexedDB.databases()).map((one) => opened(one).catch((error) => error.name)))
+  // The files of jobs have a version of their own.
+  const databases = (await indexedDB.databases()).filter(({ name }) => !name.endsWith('/job-files'))
+  return Promise.all(databases.map((one) => opened(one).catch((error) => error.name)))
 }

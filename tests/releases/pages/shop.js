@@ -26,7 +26,7 @@ export async function open(options = OPTIONS) {
   return cluster
 }
 
-const reach = untilWith({ timeoutMs: 60_000, pauseMs: 20 })
+export const reach = untilWith({ timeoutMs: 60_000, pauseMs: 20 })
 
 /** Fills a new cluster, and closes it. Returns what it has, in the shape of `contents`, from the brokers' acks. */
 export async function fill() {

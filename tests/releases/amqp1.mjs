@@ -1,0 +1,57 @@
+// A message of AMQP 1.0 that a receiver has failed and modified. `fillAmqp1` runs with a release, `checkAmqp1` with this build.
+import assert from 'node:assert/strict'
+import { Peer } from '../clients/amqp1/peer.mjs'
+import { showMessage, symbol, ulong } from '../clients/amqp1/values.mjs'
+import { client } from '../package/node/queue-tools.mjs'
+import { defer } from '../support/node.mjs'
+
+/** @typedef {import('node:test').TestContext} TestContext */
+
+const ADDRESS = '/queues/parcels'
+/** AMQP 0-9-1 has no place for the types and the two parts, so only the stored sections keep them. */
+const MESSAGE = {
+  header: { durable: true },
+  properties: { messageId: ulong(7), subject: 'books' },
+  application: { size: symbol('small') },
+  data: ['first', 'second'],
+  footer: { 'x-sum': 'ok' },
+}
+
+/** @param {TestContext} t @param {string} amqpUrl */
+async function connect(t, amqpUrl) {
+  const peer = new Peer(amqpUrl)
+  defer(t, () => peer.socket.destroy())
+  await peer.logIn()
+  await peer.open({ container: 'test' })
+  return peer
+}
+
+/** @param {TestContext} t @param {string} amqpUrl */
+export async function fillAmqp1(t, amqpUrl) {
+  const { channel } = await client(t, amqpUrl)
+  await channel.assertQueue('parcels', { arguments: { 'x-queue-type': 'quorum' } })
+  const peer = await connect(t, amqpUrl)
+  const [sender, receiver] = [await peer.sender(ADDRESS), await peer.receiver(ADDRESS)]
+  assert.equal(await sender.send(MESSAGE), 'accepted')
+  receiver.settle(await receiver.take(), 'modified', { failed: true, annotations: { 'x-opt-why': 'busy' } })
+  // The journal keeps its order, so the change is stored once this one is.
+  assert.equal(await sender.send({ header: { durable: true }, value: 'last' }), 'accepted')
+  await peer.close()
+}
+
+/** @param {TestContext} t @param {string} amqpUrl */
+export async function checkAmqp1(t, amqpUrl) {
+  const peer = await connect(t, amqpUrl)
+  const deliveries = await (await peer.receiver(ADDRESS)).take(2)
+  const [modified, last] = deliveries.map(({ bytes }) => showMessage(bytes))
+  const expected = [
+    'header(durable deliveryCount=1)',
+    'annotations:{:x-delivery-count=long(1) :x-exchange="" :x-opt-why="busy" :x-routing-key="parcels"}',
+    'properties(messageId=ulong(7) subject="books")',
+    'application:{"size"=:small}',
+    'data:b"first" data:b"second"',
+    'footer:{:x-sum="ok"}',
+  ]
+  assert.equal(modified, expected.join(' '))
+  assert.match(last, / value:"last"$/)
+}
