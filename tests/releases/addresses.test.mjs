@@ -5,8 +5,18 @@ import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { openChromium, startSite } from '../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../support/page.mjs'
+import { RELEASES } from './harness.mjs'
 
 const linkOf = (path) => readFile(new URL(path, import.meta.url), 'utf8')
+
+/** The rows of `LIVE` for the links that these releases have made. @param {string[]} releases */
+async function linksOf(releases) {
+  const rows = releases.map(async (release) => [
+    [await linkOf(`${release}/files/lesson.link`), '#/lessons/own', 'h1:has-text("Mine")'],
+    [await linkOf(`${release}/files/script.link`), '#/lab?t=2000&script=', 'tabmq-lab [data-now="2000"]'],
+  ])
+  return (await Promise.all(rows)).flat()
+}
 
 /** The released address, how the page writes it, and its subject. */
 const LIVE = [
@@ -30,11 +40,8 @@ const LIVE = [
   ['#/lessons', '#/learn', 'tabmq-learn a[href^="#/lessons/"]'],
   ['#/lessons/acks-1?step=2&t=7000', '#/lessons/acks-1?step=2', 'tabmq-lesson [data-now="7000"]'],
   ['#/lessons/edit?from=acks-1', '#/lessons/edit', 'tabmq-lesson-editor [name=title]'],
-  [await linkOf('d79f899/files/lesson.link'), '#/lessons/own', 'h1:has-text("Mine")'],
   ['#/lab', '#/lab', 'tabmq-lab tabmq-picture'],
-  [await linkOf('d79f899/files/script.link'), '#/lab?t=2000&script=', 'tabmq-lab [data-now="2000"]'],
-  [await linkOf('3576a2af/files/lesson.link'), '#/lessons/own', 'h1:has-text("Mine")'],
-  [await linkOf('3576a2af/files/script.link'), '#/lab?t=2000&script=', 'tabmq-lab [data-now="2000"]'],
+  ...(await linksOf(RELEASES.slice(-2))),
   ['#/code', '#/code', '.cm-content'],
   ['#/share', '#/share', 'dialog [data-do=snapshots]'],
   ['#/inspect', '#/topics', 'a[href="#/topics/orders"]'],
@@ -78,7 +85,18 @@ test('each released address leads to its subject, and Back leaves it', { timeout
       client.activate()
     })
   })
-  for (const [released, own, subject] of LIVE)
+  await follow(t, page, LIVE)
+})
+
+test("the older releases' links lead to their lesson and their script", async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'nowhere' })
+  // The first release has neither.
+  await follow(t, page, await linksOf(RELEASES.slice(1, -2)))
+})
+
+/** @param {import('node:test').TestContext} t @param {import('playwright-core').Page} page @param {string[][]} rows */
+async function follow(t, page, rows) {
+  for (const [released, own, subject] of rows)
     await t.test(released.slice(0, 50), async () => {
       await page.evaluate((hash) => void (location.hash = hash), released)
       try {
@@ -90,7 +108,7 @@ test('each released address leads to its subject, and Back leaves it', { timeout
       await says(page, '[data-note=unknown]', /nowhere/)
       await page.waitForSelector('dialog', { state: 'detached' })
     })
-})
+}
 
 test("released addresses keep the page's options: the Lab as the source, and a frame", async (t) => {
   const site = await startSite(t)

@@ -75,17 +75,17 @@ test('no file, link or stored value changes its shape without a new version', { 
   assert.deepEqual(formatsIn(today), formatsIn(known))
 })
 
-test("the releases' settings, code, draft and progress are used, and a newer page's are left alone", async (t) => {
+/** Checks that the page uses what each release has left in localStorage. Returns the last one's `values`. */
+async function checkSettings(t, releases) {
   const site = await startSite(t)
   const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
-  const storage = () => page.evaluate(() => ({ ...localStorage }))
   const openWith = async (values, hash) => {
     await page.goto(`${site.url}/pages/blank.html`)
     await page.evaluate((values) => [localStorage.clear(), Object.assign(localStorage, values)].length, values)
     await page.goto(`${site.url}/?demo=off&storage=memory&name=scenario-2${hash}`)
   }
   let values
-  for (const release of RELEASES) {
+  for (const release of releases) {
     values = JSON.parse((await filesIn(release))['local-storage.json'])
     await openWith(values, '#/code')
     await says(page, '.cm-content', /^console\.log\("mine"\)$/)
@@ -98,6 +98,16 @@ test("the releases' settings, code, draft and progress are used, and a newer pag
     await visit(page, '#/lessons/edit')
     await becomes(() => page.inputValue('[name=title]'), 'Mine')
   }
+  return { page, openWith, values }
+}
+
+test("the older releases' settings, code, draft and progress are used", async (t) => {
+  await checkSettings(t, RELEASES.slice(0, -2))
+})
+
+test("the newest releases' settings, code, draft and progress are used, and a newer page's are left alone", async (t) => {
+  const { page, openWith, values } = await checkSettings(t, RELEASES.slice(-2))
+  const storage = () => page.evaluate(() => ({ ...localStorage }))
 
   // 0.5.0 stored drafts with services, but could not open them.
   const withService = { ...JSON.parse(values['tabmq.draft']), version: 6 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { decode, encode, read, seal } from '../../../www/js/setups/scenario.js'
+import { RELEASES, since } from '../../releases/harness.mjs'
 import { fromRoot, openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import {
   becomes,
@@ -109,20 +110,39 @@ const SCENARIO = {
   shown: 'orders',
 }
 
+/** Returns the name of the link's cluster. @param {Page} page @param {string} link */
+async function follow(page, link) {
+  const before = clusterOf(page)
+  await page.evaluate((link) => void (location.hash = new URL(link).hash), link)
+  await until('another cluster is named', () => clusterOf(page) !== before)
+  await linkIsOpen(page)
+  return clusterOf(page)
+}
+
+/** As `follow`, and checks what the link has set up. @param {Page} page @param {string} release */
+async function followReleased(page, release) {
+  const hash = await readFile(fromRoot(`tests/releases/${release}/files/scenario.link`), 'utf8')
+  const cluster = await follow(page, new URL(hash, page.url()).href)
+  const hasQueues = since('322de5ff').includes(release)
+  if (hasQueues) await page.waitForSelector('[data-node="queue:billing"]')
+  await switchTo(page, 'kafka')
+  await page.selectOption('[name=play-topic]', 'load')
+  await page.waitForSelector('[data-menu="readers/ann"]')
+  assert.equal((await topicsOf(page)).length, hasQueues ? 1 : release === '6da9f85' ? 4 : 5)
+  return cluster
+}
+
+test("the older releases' links open in clusters of their own", { timeout: 280_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'play' })
+  for (const release of RELEASES.slice(0, -2)) await followReleased(page, release)
+})
+
 test("links leave the visitor's data alone, and only the latest unkept ones stay", { timeout: 280_000 }, async (t) => {
   const site = await startSite(t)
   const page = await openPage(await openChromium(t), site, { view: 'play', query: 'lang=en' })
   await page.waitForSelector('tabmq-play [data-arrived]')
-  /** @param {string} link */
-  const open = async (link) => {
-    const before = clusterOf(page)
-    await page.evaluate((link) => void (location.hash = new URL(link).hash), link)
-    await until('another cluster is named', () => clusterOf(page) !== before)
-    await linkIsOpen(page)
-    return clusterOf(page)
-  }
 
-  const kept = await open(linkTo(site, SCENARIO))
+  const kept = await follow(page, linkTo(site, SCENARIO))
   await until('records flow to the group', () =>
     page.evaluate(() => globalThis.tabmq.store.model.groups.get('billing')?.members.length === 1),
   )
@@ -138,16 +158,9 @@ test("links leave the visitor's data alone, and only the latest unkept ones stay
   await page.click('[data-do=keep-cluster]')
   await page.waitForSelector('[data-note=link-cluster]', { state: 'detached' })
 
-  const visited = []
-  for (const release of ['6da9f85', 'd79f899', '3576a2af']) {
-    visited.push(
-      await open(site.url + (await readFile(fromRoot(`tests/releases/${release}/files/scenario.link`), 'utf8'))),
-    )
-    await page.selectOption('[name=play-topic]', 'load')
-    await page.waitForSelector('[data-menu="readers/ann"]')
-    assert.equal((await topicsOf(page)).length, release === '6da9f85' ? 4 : 5)
-  }
-  visited.push(await open(`${site.url}#/play?scenario=${seal('{"brokers":1,"weather":"rain"}')}`))
+  const visited = [await follow(page, linkTo(site, { brokers: 1 }))]
+  for (const release of RELEASES.slice(-2)) visited.push(await followReleased(page, release))
+  visited.push(await follow(page, `${site.url}#/play?scenario=${seal('{"brokers":1,"weather":"rain"}')}`))
   await says(page, '.toast.bad', /does not know.*weather/)
   await becomes(() => clustersOf(page), [kept, ...visited.slice(1), 'playground'].sort())
 
