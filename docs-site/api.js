@@ -1,9 +1,11 @@
 // Generates the API reference from the package's types. `node api.js FOLDER` writes it alone, as TypeDoc's own HTML.
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, readdirSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Application, TSConfigReader } from 'typedoc'
+import { slashed } from '../scripts/lib/portable.mjs'
 import { API, ENTRY_TYPES, ROOT } from './sources.mjs'
 
 const MARKDOWN = {
@@ -23,7 +25,7 @@ const MARKDOWN = {
 async function generate(options) {
   const common = {
     name: 'API reference',
-    entryPoints: ENTRY_TYPES.map((path) => join(ROOT, path)),
+    entryPoints: ENTRY_TYPES.map((path) => slashed(join(ROOT, path))),
     tsconfig: join(ROOT, 'docs-site/tsconfig.json'),
     readme: 'none',
     groupOrder: ['Functions', 'Variables', 'Properties', 'Methods', 'Interfaces', '*'],
@@ -51,7 +53,7 @@ function edited(path, markdown) {
     .split(/^(?=#|\*\*\*$)/m)
     .filter((section) => !repeatsSignature(section))
     .join('')
-    .replace(/\bdocs\/[\w/-]+\.md/g, (page) => `[${page}](${relative(dirname(path), page)})`)
+    .replace(/\bdocs\/[\w/-]+\.md/g, (page) => `[${page}](${slashed(relative(dirname(path), page))})`)
 }
 
 /** @returns {Promise<Map<string, string>>} the Markdown of each page, by the path that it would have in the repository */
@@ -59,10 +61,12 @@ export async function apiPages() {
   const out = mkdtempSync(join(tmpdir(), 'tabmq-api-'))
   try {
     await generate({ ...MARKDOWN, out })
-    const names = readdirSync(out, { recursive: true }).filter((name) => name.endsWith('.md'))
+    const names = readdirSync(out, { recursive: true })
+      .map(slashed)
+      .filter((name) => name.endsWith('.md'))
     return new Map(names.sort().map((name) => [API + name, edited(API + name, readFileSync(join(out, name), 'utf8'))]))
   } finally {
-    rmSync(out, { recursive: true })
+    await rm(out, { recursive: true })
   }
 }
 

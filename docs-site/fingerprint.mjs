@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { slashed } from '../scripts/lib/portable.mjs'
 import { ASSETS, ROOT, collectSources } from './sources.mjs'
 
 const sources = collectSources()
@@ -10,7 +11,7 @@ const generator = readdirSync(join(ROOT, 'docs-site'), { withFileTypes: true })
   .map(({ name }) => `docs-site/${name}`)
 const types = readdirSync(join(ROOT, 'www/sdk'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.d.ts') || name === 'package.json')
-  .map((name) => `www/sdk/${name}`)
+  .map((name) => `www/sdk/${slashed(name)}`)
 const others = [...Object.keys(ASSETS), ...generator, ...types, 'scripts/lib/docs.mjs']
 
 const hash = createHash('sha256')

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs'
 import { dirname, extname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { slashed } from '../scripts/lib/portable.mjs'
 
 /**
  * @typedef {object} Source
@@ -28,7 +29,9 @@ export const MOVED = JSON.parse(read('docs-site/moved.json'))
 /** @type {{ types?: string }[]} */
 const entries = Object.values(JSON.parse(read('www/sdk/package.json')).exports)
 /** The types of the package's entries. */
-export const ENTRY_TYPES = [...new Set(entries.flatMap(({ types }) => (types ? [join('www/sdk', types)] : [])))]
+export const ENTRY_TYPES = [
+  ...new Set(entries.flatMap(({ types }) => (types ? [slashed(join('www/sdk', types))] : []))),
+]
 
 /** The page of the API reference that the site shows in place of a file with types. @param {string} path */
 function referenceOf(path) {
@@ -45,7 +48,7 @@ function referenceOf(path) {
  */
 export function targetOf(page, link) {
   if (/^(#|[a-z]+:)/.test(link)) return undefined
-  return relative(ROOT, resolve(ROOT, dirname(page), link.split('#')[0]))
+  return slashed(relative(ROOT, resolve(ROOT, dirname(page), link.split('#')[0])))
 }
 
 /** @param {string} path */

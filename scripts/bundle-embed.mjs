@@ -11,12 +11,12 @@ import assert from 'node:assert/strict'
 import { mkdir, readFile, readdir, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 import globals from 'globals'
 import { toBase91 } from '../www/sdk/embed/packed-data.js'
 import { CLIENTS } from './bundle-amqplib.mjs'
 import { PAGE_OPTIONS } from './page-options.mjs'
+import { gzipped, slashed } from './lib/portable.mjs'
 
 /** @typedef {import('esbuild').BuildOptions} Options @typedef {import('esbuild').Plugin} Plugin */
 
@@ -64,13 +64,18 @@ function replace(text, pattern, replacement) {
 }
 
 /** The export of a string that `unpack` reads. @param {string} name @param {string | Uint8Array} data */
-const packed = (name, data) => `export const ${name} = "${toBase91(gzipSync(data, { level: 9 }))}"\n`
+const packed = (name, data) => `export const ${name} = "${toBase91(gzipped(data))}"\n`
+
+/** Lets the slashes of a pattern match Windows's backslashes, too. @param {RegExp} pattern */
+const onAnySystem = ({ source }) => new RegExp(source.replaceAll('\\/', '[\\\\/]'))
 
 /** @param {RegExp} filter @param {(text: string, path: string) => string | Promise<string>} edit @returns {Plugin} */
 const editing = (filter, edit) => ({
   name: 'editing',
   setup: ({ onLoad }) =>
-    onLoad({ filter }, async ({ path }) => ({ contents: await edit(await readFile(path, 'utf8'), path) })),
+    onLoad({ filter: onAnySystem(filter) }, async ({ path }) => ({
+      contents: await edit(await readFile(path, 'utf8'), path),
+    })),
 })
 
 /** @param {RegExp} filter @param {(path: string) => import('esbuild').OnResolveResult} to @returns {Plugin} */
@@ -111,14 +116,14 @@ async function writePage() {
     await provided(EDITOR, 'await $host.loadEditor()'),
     editing(/\/www\/js\/host\.js$/, () => 'export const host = $host'),
     editing(/\/www\/js\/.*\.js$/, (text, path) =>
-      text.replaceAll('import.meta.url', `'file:///${relative(www, path)}'`),
+      text.replaceAll('import.meta.url', `'file:///${slashed(relative(www, path))}'`),
     ),
     // An app's CSP needs to allow only the package's Trusted Types policy.
     editing(/\/lit-html\.js$/, (text) => replace(text, /\w+\.createPolicy\("lit-html",\{.*?\}\)/, '$host.policy')),
   ]
   const entryPoints = ['www/**/*.css']
-  const { outputFiles } = await run({ entryPoints, outdir: '/', outbase: www, minify: false, minifyWhitespace: true })
-  const styles = Object.fromEntries(outputFiles.map(({ path, text }) => [path, text]))
+  const { outputFiles } = await run({ entryPoints, outdir: site, outbase: www, minify: false, minifyWhitespace: true })
+  const styles = Object.fromEntries(outputFiles.map(({ path, text }) => [`/${slashed(relative(site, path))}`, text]))
   styles['/vendor/uplot/uPlot.min.css'] = await readFile(join(site, 'vendor/uplot/uPlot.min.css'), 'utf8')
   const page = asFunction(await bundle('js/main.js', { define: IN_FRAME, plugins }))
   // Sorted, because esbuild loads files in any order.
@@ -150,7 +155,7 @@ async function writeCourse() {
   ]
   await writeWorker('lab', plugins, await readFile(join(site, 'lab/lab_bg.wasm')))
   /** @type {Record<string, string>} */ const lessons = {}
-  for (const name of await readdir(join(www, 'lessons')))
+  for (const name of (await readdir(join(www, 'lessons'))).sort())
     lessons[basename(name, '.json')] = JSON.stringify(JSON.parse(await readFile(join(www, 'lessons', name), 'utf8')))
   await write('ui/js/lessons.js', packed('data', JSON.stringify(lessons)))
 }

@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { CLIENTS } from './bundle-amqplib.mjs'
 import { PAGE_OPTIONS } from './page-options.mjs'
+import { slashed } from './lib/portable.mjs'
 
 /** @typedef {Record<string, { entry?: string, sources: string[], imports: string[] }>} Bundle by path in the site */
 
@@ -58,9 +59,9 @@ const externals = (folder) => ({
   name: 'externals',
   setup: ({ onResolve }) =>
     onResolve({ filter: /^\.\.\// }, ({ path, resolveDir }) => {
-      const name = relative(www, join(resolveDir, path))
+      const name = slashed(relative(www, join(resolveDir, path)))
       const isBeside = /^(sdk|lab)\//.test(name) || WORKERS.includes(name)
-      return isBeside ? { path: relative(folder, name), external: true } : undefined
+      return isBeside ? { path: slashed(relative(folder, name)), external: true } : undefined
     }),
 })
 
@@ -99,11 +100,11 @@ async function bundleViews() {
         contents: `${importCore}export * from '${path}'`,
         resolveDir: root,
       }))
-      onLoad({ filter: /\/www\/js\/.*\.js$/ }, async ({ path }) => {
-        const file = relative(root, path)
+      onLoad({ filter: /[\\/]www[\\/]js[\\/].*\.js$/ }, async ({ path }) => {
+        const file = slashed(relative(root, path))
         const usesCore = !core.includes(file) && importsOf(file).some((other) => core.includes(other))
         // Every chunk is in js/, and a module finds files from where its source is.
-        const url = `new URL('${relative('www/js', file)}', import.meta.url).href`
+        const url = `new URL('${slashed(relative('www/js', file))}', import.meta.url).href`
         const text = (await readFile(path, 'utf8')).replaceAll('import.meta.url', url)
         return { contents: usesCore ? importCore + text : text }
       })
@@ -126,7 +127,7 @@ const results = await Promise.all([
 
 /** @type {Bundle} */
 const bundle = {}
-const inSite = (/** @type {string} */ path) => relative(site, resolve(root, path))
+const inSite = (/** @type {string} */ path) => slashed(relative(site, resolve(root, path)))
 for (const [output, { entryPoint, inputs, imports }] of results.flatMap(({ metafile }) =>
   Object.entries(metafile.outputs),
 )) {

@@ -24,9 +24,9 @@ import { existsSync } from 'node:fs'
 import { appendFile, readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 import { bundleShims } from './bundle-amqplib.mjs'
+import { gzipped, slashed } from './lib/portable.mjs'
 
 const sources = fileURLToPath(new URL('../www/sdk/', import.meta.url))
 const out = resolve(process.argv[2])
@@ -81,9 +81,9 @@ const forNode = (/** @type {string} */ format) => ({
     onResolve({ filter: /^yaml$/ }, () => ({ path: join(sources, '../../node_modules/yaml/browser/index.js') }))
     // A thread's script is a text, beside which there is no file: it contains ws.
     onResolve({ filter: /^ws$/ }, ({ importer }) =>
-      importer.endsWith('node/ws.js') || format === 'iife' ? undefined : { path: './ws.cjs', external: true },
+      slashed(importer).endsWith('node/ws.js') || format === 'iife' ? undefined : { path: './ws.cjs', external: true },
     )
-    onLoad({ filter: /\/(tabmq|queues)\.js$/ }, async ({ path }) =>
+    onLoad({ filter: /[\\/](tabmq|queues)\.js$/ }, async ({ path }) =>
       dirname(path) === out ? { contents: glue(`'node:timers'`) + (await readFile(path, 'utf8')) } : undefined,
     )
     onResolve({ filter: /^tabmq\/(amqp|registry)$/ }, ({ path }) => ({
@@ -215,7 +215,7 @@ const NO_FILES = ['wasmFile', 'workerFile', 'hubFile']
   .join('')
 
 /** A wasm file as `inline.js` has it. @param {string} name */
-const packed = async (name) => gzipSync(await readFile(join(out, name)), { level: 9 }).toString('base64')
+const packed = async (name) => gzipped(await readFile(join(out, name))).toString('base64')
 
 /**
  * Writes the entry for Angular, which package.json recognises by the condition `es2020`. Angular copies no files from a

@@ -36,10 +36,11 @@ const PAGE = Object.values(bundle)
  */
 function textOf({ licence, folder, source }) {
   const entries = readdirSync(folder, { withFileTypes: true })
-  const files = entries.filter((entry) => entry.isFile() && /^(licen[cs]e|notice|copying)/i.test(entry.name))
-  const mit = files.filter(({ name }) => /mit/i.test(name))
+  const names = entries.filter((entry) => entry.isFile()).map(({ name }) => name)
+  const files = names.filter((name) => /^(licen[cs]e|notice|copying)/i.test(name)).sort()
+  const mit = files.filter((name) => /mit/i.test(name))
   const chosen = mit.length ? mit : files
-  const texts = chosen.map(({ name }) => readFileSync(join(folder, name), 'utf8').replaceAll('\r', '').trim())
+  const texts = chosen.map((name) => readFileSync(join(folder, name), 'utf8').replaceAll('\r', '').trim())
   return texts.join('\n\n') || `${licence}; the package has no copy of the text: ${source}`
 }
 

@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { ROOT, targetOf } from '../docs-site/sources.mjs'
+import { slashed } from './lib/portable.mjs'
 
 const out = process.argv[2]
 
@@ -10,7 +11,7 @@ const out = process.argv[2]
 const pagesIn = (base, folder) =>
   readdirSync(join(base, folder), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
-    .map((name) => join(folder, name))
+    .map((name) => slashed(join(folder, name)))
 
 const pages = [
   'www/sdk/README.md',
@@ -38,7 +39,7 @@ for (const page of pages) {
     if (!target) return whole
     if (picture) return ''
     if (!isPacked(target)) return `${text} (\`${target}\` in the repository)`
-    return `[${text}](${link.replace(/^[^#]*/, relative(folder, inPackage(target)) || '.')})`
+    return `[${text}](${link.replace(/^[^#]*/, slashed(relative(folder, inPackage(target))) || '.')})`
   })
   mkdirSync(folder, { recursive: true })
   writeFileSync(inPackage(page), markdown)

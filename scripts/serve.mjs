@@ -3,7 +3,7 @@
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import { extname, join, normalize } from 'node:path'
+import { extname, join, posix } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
 /** @type {Record<string, string>} */
@@ -58,11 +58,12 @@ export async function serve({ mounts, port = 0, reloads = false, headers, unavai
     let pathname
     try {
       // URL resolves `..` before a prefix is chosen.
-      pathname = normalize(decodeURIComponent(new URL(url, 'http://localhost').pathname))
+      pathname = posix.normalize(decodeURIComponent(new URL(url, 'http://localhost').pathname))
     } catch {
       return undefined
     }
-    if (pathname.includes('\0')) return undefined
+    // On Windows, `..\` would lead out of the folder.
+    if (pathname.includes('\0') || pathname.includes('\\')) return undefined
     const prefix = prefixes.find((p) => pathname.startsWith(p))
     if (prefix === undefined) return undefined
     for (const folder of [mounts[prefix]].flat()) {

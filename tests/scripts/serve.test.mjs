@@ -56,6 +56,8 @@ test('nothing outside the folder is served', async (t) => {
     '/%2e%2e/secret.txt',
     '/..%2fsecret.txt',
     '/more/..%2f..%2fsecret.txt',
+    '/..%5csecret.txt',
+    '/more/..%5csecret.txt',
     '/%00',
     '/%zz',
     '/sdk',

@@ -87,7 +87,7 @@ async function enginesOf(profile) {
  *   the browser; engine: of IndexedDB, and the test fails if the browser has used the other one
  */
 export async function openChromium(t, { profile, errorsAllowed, options = {}, args, engine } = {}) {
-  assert.ok(CHROMIUM, 'Chromium is missing: make setup')
+  assert.ok(CHROMIUM, 'install Google Chrome, Chromium or Microsoft Edge')
   if (engine) profile ??= await temporaryProfile(t)
   const shared = profile ? undefined : await acquire({ options, args })
   const context = shared?.context ?? (await launch(profile, { options, args, engine }))

@@ -1,5 +1,4 @@
 // The processes of the browsers that this test has started, for tests that freeze or kill them.
-import { execFileSync } from 'node:child_process'
 import { preventReuse } from './chromium.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -20,15 +19,11 @@ export async function rendererOf(page) {
   return worked.toSorted((a, b) => b.seconds - a.seconds)[0].id
 }
 
-/** Returns a function that kills all processes of a running Chromium at the same moment. @param {string} profile its folder */
-export function killerOf(profile) {
-  const lines = execFileSync('ps', ['-Aww', '-o', 'pid=', '-o', 'ppid=', '-o', 'args='], { encoding: 'utf8' }).split(
-    '\n',
-  )
-  const [pid] = lines
-    .filter((line) => line.includes(`--user-data-dir=${profile}`))
-    .map((line) => line.trim().split(/\s+/, 2).map(Number))
-    .find(([, parent]) => parent === process.pid)
-  // Playwright starts the browser as the leader of a process group.
-  return () => process.kill(-pid, 'SIGKILL')
+/** Returns a function that kills the browser of a page at once. @param {Page} page */
+export async function killerOf(page) {
+  const devtools = await page.context().browser().newBrowserCDPSession()
+  const { id } = (await devtools.send('SystemInfo.getProcessInfo')).processInfo.find(({ type }) => type === 'browser')
+  await devtools.detach()
+  // On Unix, the browser leads a process group. On Windows, the other processes end when it is gone.
+  return () => process.kill(process.platform === 'win32' ? id : -id, 'SIGKILL')
 }

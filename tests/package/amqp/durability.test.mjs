@@ -27,7 +27,7 @@ for (const engine of ENGINES)
         }
         // The page's memory is lost in the crash.
         await tab.page.exposeFunction('confirmedUpTo', (/** @type {number} */ number) => (next = number + 1))
-        const kill = killerOf(profile)
+        const kill = await killerOf(tab.page)
         const publishing = tab.publishForever(stored).catch(() => {})
         await until('messages are confirmed', () => next > stored + 30 + round * 7)
         kill()

@@ -16,8 +16,8 @@ for (const engine of ENGINES)
         const site = await startSite(t)
         const profile = await temporaryProfile(t)
         const browser = await openWholeChromium(t, { profile, engine })
-        const kill = killerOf(profile)
         const page = await browser.context.newPage()
+        const kill = await killerOf(page)
         // Reported to this process at each ack, because the page's memory is lost in the crash.
         const acked = []
         await page.exposeFunction('ackedUpTo', (/** @type {number} */ number) => {

@@ -33,7 +33,7 @@ for (const [sends, engine] of /** @type {const} */ ([
     async (t) => {
       const [site, profile] = [await startSite(t), await temporaryProfile(t)]
       const page = await (await openWholeChromium(t, { profile, engine })).open(`${site.url}/pages/blank.html`)
-      const kill = killerOf(profile)
+      const kill = await killerOf(page)
       let [acked, reports] = [0, 0]
       await page.exposeFunction('report', (count) => {
         acked = count

@@ -1,5 +1,6 @@
 // For the tests of data folders.
-import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, readdirSync, statSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defer } from '../../support/node.mjs'
@@ -7,7 +8,7 @@ import { defer } from '../../support/node.mjs'
 /** A folder that is deleted after the test. @param {import('node:test').TestContext} t */
 export function scratch(t) {
   const folder = mkdtempSync(join(tmpdir(), 'tabmq-test-'))
-  defer(t, () => rmSync(folder, { recursive: true, force: true }))
+  defer(t, () => rm(folder, { recursive: true, force: true, maxRetries: 10 }))
   return folder
 }
 

@@ -32,7 +32,7 @@ test('records, offsets and queues survive while any one broker keeps its folder'
     })
     await cluster.close()
     assert.ok(cleanShutdowns(dataDir) > 0)
-    for (const id of deleted) fs.rmSync(join(dataDir, `broker-${id}`), { recursive: true })
+    for (const id of deleted) await fs.promises.rm(join(dataDir, `broker-${id}`), { recursive: true })
 
     cluster = await open(t, { dataDir })
     assert.deepEqual((await valuesOf(cluster, 'orders')).map(String), ['a', 'b'])

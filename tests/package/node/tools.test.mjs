@@ -8,6 +8,8 @@ import { certificate } from '../../support/certificates.mjs'
 import { freePorts, open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { run } from './run-tool.mjs'
 
+const SIGNALS = { skip: process.platform === 'win32' && 'a test can send signals on Unix only' }
+
 test('the console tools', async (t) => {
   const cluster = await open(t, { brokers: 1, config: { 'group.initial.rebalance.delay.ms': 0 } })
   const addresses = await cluster.listen({ port: 0, amqpPort: 0, managementPort: 0, registryPort: 0 })
@@ -24,8 +26,10 @@ test('the console tools', async (t) => {
     await run(`produce ${topic}`, { input: 'first event\r\nsecond event' })
     const { child, printed, closed } = tabmq(t, ...`consume --from-beginning ${topic}`.split(' '))
     await until('both are printed', () => printed.out === 'first event\nsecond event\n')
-    child.kill('SIGINT')
-    assert.deepEqual([await closed, printed.err], [[130, null], 'Processed a total of 2 messages\n'])
+    await t.test('until Ctrl-C', SIGNALS, async () => {
+      child.kill('SIGINT')
+      assert.deepEqual([await closed, printed.err], [[130, null], 'Processed a total of 2 messages\n'])
+    })
     assert.deepEqual((await cluster.kafka().admin().listGroups()).groups, [])
     assert.match((await run(`topics --delete --topic quickstart.events ${at}`, { status: 1 })).err, /does not exist/)
   })
@@ -84,7 +88,7 @@ test('the console tools', async (t) => {
     assert.match(err, /ECONNREFUSED.*Start a cluster/)
   })
 
-  await t.test('time out with success only while the cluster is there', async (t) => {
+  await t.test('time out with success only while the cluster is there', SIGNALS, async (t) => {
     const consume = `consume --topic work --from-beginning ${at} --timeout-ms`
     await run(`${consume} 1`)
     const { child, printed, closed } = tabmq(t, ...`${consume} 5000`.split(' '))
