@@ -72,13 +72,14 @@ const runner = {
 /** @param {string[]} skips */
 function report(skips) {
   console.log()
-  for (const { line } of results) console.log(line)
   for (const skip of skips) console.log(`skipped: ${skip}`)
+  for (const { line } of results) console.log(line)
   const totals = results.flatMap(({ printed }) => [...printed.matchAll(TOTALS)])
   const sum = (/** @type {number} */ column) => totals.reduce((all, row) => all + Number(row[column]), 0)
   if (totals.length > 0) console.log(`${sum(1)} tests passed, ${sum(2)} failed`)
   const seconds = Math.round(process.uptime())
   if (results.some(({ hasPassed }) => !hasPassed)) throw new Failure(`failed after ${seconds} s`)
+  if (skips.some((skip) => skip.endsWith('(no browser)'))) throw new Failure('install Chrome, Chromium or Edge')
   const isUnavoidable = (/** @type {string} */ skip) =>
     process.platform !== 'linux' && /on (Linux|Unix) only\)$/.test(skip)
   if (process.env.CI && !skips.every(isUnavoidable)) throw new Failure('failed, because tests were skipped')

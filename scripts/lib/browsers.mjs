@@ -129,6 +129,7 @@ const CHROME = {
   page: 'https://googlechromelabs.github.io/chrome-for-testing/',
   systems: {
     'linux x64': 'linux64',
+    'linux arm64': 'linux-arm64',
     'darwin x64': 'mac-x64',
     'darwin arm64': 'mac-arm64',
     'win32 x64': 'win64',
@@ -198,8 +199,8 @@ export async function chromium() {
   const major = majorVersionOf(browser)
   if (!major)
     throw new Failure(`${browser} tells no version: set CHROMIUM to another browser, or ${variable} to its driver`)
-  // The second name is that in Ubuntu's snap.
-  const names = [kind.name, `chromium.${kind.name}`]
+  // Ubuntu's snap works only with its own driver.
+  const names = basename(browser).startsWith('chromium') ? ['chromium.chromedriver', kind.name] : [kind.name]
   const found = () => findAll(names).find((path) => parseInt(versionOf(path)) === major)
   async function install() {
     if (!found()) await downloadDriver(kind, major).catch((error) => say(error.message))

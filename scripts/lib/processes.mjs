@@ -27,6 +27,8 @@ const EXPLAINED = 2
  */
 const running = new Set()
 let isExiting = false
+/** Only `main` passes Ctrl+C on to other process groups. */
+let isMain = false
 
 /**
  * Ends a command with all that it has started. SIGINT comes first, on which Playwright closes its browsers.
@@ -72,17 +74,19 @@ function resolved([program, ...args]) {
  * @param {Options} [options]
  * @returns {Promise<number | null>} its exit code, or null if it was killed
  */
-export async function exitCodeOf(command, { cwd = ROOT, env, stdio, onOutput, what, signal, graceMs = 5000 } = {}) {
+export async function exitCodeOf(command, { cwd = ROOT, env, stdio, onOutput, what, signal, graceMs } = {}) {
   // A script that is exiting must not go on to its next command.
   if (isExiting) return new Promise(() => {})
   const [program, ...args] = resolved(command)
+  // A script must have time to kill its own commands.
+  graceMs ??= ['node', 'cargo'].includes(command[0]) ? 5000 : 2000
   const output = onOutput ? 'pipe' : 'inherit'
   const child = spawn(program, args, {
     cwd,
     env: { ...process.env, ...env },
     stdio: stdio ?? ['ignore', output, output],
     // A process group of its own, so that one signal reaches cargo and its compilers.
-    detached: !IS_WINDOWS,
+    detached: isMain && !IS_WINDOWS,
   })
   await once(child, 'spawn').catch((error) => {
     throw new Failure(`${program} ${error.code === 'ENOENT' ? 'is not installed' : `can't be run (${error.code})`}`)
@@ -150,6 +154,7 @@ async function exit(code) {
  * @param {number} [owner] the process that the script must not outlive
  */
 export async function main(work, owner = process.env.npm_lifecycle_event ? process.ppid : 0) {
+  isMain = true
   for (const name of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']))
     process.on(name, () => exit(128 + constants.signals[name]))
   // npm passes a signal only to its shell.

@@ -1,7 +1,7 @@
 // The steps of the tests, and the tiers that stand for several. tests/schedule.txt says which files each step tests-… runs.
 import { execFileSync } from 'node:child_process'
-import { appendFileSync, existsSync, readFileSync, readdirSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { appendFileSync, existsSync, readFileSync, readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { PACKAGES, chromium } from './browsers.mjs'
 import { Failure, IS_WINDOWS, ROOT, WASM, find, outputOf, say } from './env.mjs'
 import { npmPackages } from './npm.mjs'
@@ -30,9 +30,9 @@ const cargo = (args, env) => run(['cargo', '--quiet', ...args.split(' ')], { env
  * @param {string} folder
  */
 const filesIn = (folder) =>
-  readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => relative(join(ROOT, folder), join(entry.parentPath, entry.name)))
+  readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).filter((name) =>
+    statSync(join(ROOT, folder, name)).isFile(),
+  )
 
 /** The wrapper only saves time. */
 const NATIVE =
@@ -152,7 +152,7 @@ export const STEPS = {
   /** Gets what the tests in a browser need. */
   async browser() {
     await chromium()
-    await systemPackages(PACKAGES.headlessShell)
+    await systemPackages(PACKAGES.headlessShell).catch((error) => say(error.message))
     await testRunner()
   },
   wasm: () => wasmTests('chromium', PROFILE),

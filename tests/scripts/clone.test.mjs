@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync, readlinkSync } from 'node:fs'
+import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,11 +16,11 @@ import { repositoryIn } from '../support/repository.mjs'
 const run = promisify(execFile)
 const isWindows = process.platform === 'win32'
 
-/** The processes that work in a folder. Only Linux tells. */
+/** The processes that use a folder. Only Linux tells. */
 const processesIn = (folder) =>
   (existsSync('/proc') ? readdirSync('/proc') : []).filter((id) => {
     try {
-      return readlinkSync(`/proc/${id}/cwd`).startsWith(folder)
+      return `${readlinkSync(`/proc/${id}/cwd`)} ${readFileSync(`/proc/${id}/cmdline`)}`.includes(folder)
     } catch {
       return false
     }

@@ -135,7 +135,7 @@ for (const [system, row] of Object.entries(SYSTEMS)) {
     assert.deepEqual(asked, Object.keys(files))
   })
 
-  if (!chrome) continue
+  if (!edge) continue
   test(`${system}: Edge and Chrome each get the driver of their version`, { skip }, async (t) => {
     const { home, files, exe, install, setUp, tools } = await computer(t, system)
     const [chromePath, edgePath] = BROWSERS[system.split(' ')[0]]
@@ -210,7 +210,11 @@ test('without a browser or a download of its driver, the set-up says what to ins
   )
 
   const arm = await withChrome(t, 'linux arm64')
-  assert.match((await arm.setUp('chromium')).stderr, /is known for linux on arm64\ntabmq: install chromedriver 150/)
-  await arm.install('path/chromedriver', printing(VERSION))
-  assert.deepEqual(await arm.setUp('chromium'), { code: 0, stderr: '' })
+  arm.files[chromedriverAt('linux-arm64')] = zipOf('chromedriver', VERSION)
+  assert.equal((await arm.setUp('chromium')).code, 0)
+  await arm.install('path/microsoft-edge', printing(VERSION))
+  const edge = { CHROMIUM: 'microsoft-edge' }
+  assert.match((await arm.setUp('chromium', edge)).stderr, /known for linux on arm64\ntabmq: install msedgedriver 150/)
+  await arm.install('path/msedgedriver', printing(VERSION))
+  assert.deepEqual(await arm.setUp('chromium', edge), { code: 0, stderr: '' })
 })

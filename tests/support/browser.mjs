@@ -87,6 +87,8 @@ async function enginesOf(profile) {
  *   the browser; engine: of IndexedDB, and the test fails if the browser has used the other one
  */
 export async function openChromium(t, { profile, errorsAllowed, options = {}, args, engine } = {}) {
+  // scripts/test.mjs lists such tests briefly, and then fails.
+  if (!CHROMIUM && process.env.TABMQ_SKIPS) t.todo('no browser')
   assert.ok(CHROMIUM, 'install Google Chrome, Chromium or Microsoft Edge')
   if (engine) profile ??= await temporaryProfile(t)
   const shared = profile ? undefined : await acquire({ options, args })
