@@ -5,17 +5,20 @@ import { once } from 'node:events'
 import fs from 'node:fs'
 import { homedir } from 'node:os'
 import { join, relative } from 'node:path'
+import { CACHE, find } from '../../scripts/lib/env.mjs'
 import { defer } from './defer.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-export const WINE = { skip: process.platform !== 'linux' && 'Wine is used on Linux only', timeout: 900_000 }
+export const WINE = {
+  skip: `${process.platform} ${process.arch}` !== 'linux x64' && 'Wine is used for x86-64 on Linux only',
+  timeout: 900_000,
+}
 const NODE = '24.24.0'
 const NPM = '11.19.1'
 const MINGW = 'x86_64-w64-mingw32-gcc'
-const INSTALL = 'sudo apt-get install --no-install-recommends wine wine64 gcc-mingw-w64-x86-64-win32'
 
-const PREFIX = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'tabmq/wine')
+const PREFIX = join(CACHE, 'wine')
 const DRIVE = join(PREFIX, 'drive_c')
 
 /** Programs in Go and Rust need this function, which Wine 8 lacks. */
@@ -69,11 +72,7 @@ const compile = (source, file, ...flags) =>
   execFileSync(MINGW, [...flags, '-o', file, '-x', 'c', '-'], { input: source })
 
 function setUpPrefix() {
-  for (const program of ['wine', MINGW])
-    assert.ok(
-      process.env.PATH.split(':').some((folder) => fs.existsSync(join(folder, program))),
-      `${program} is missing: ${INSTALL}`,
-    )
+  assert.ok(find('wine') && find(MINGW), 'Wine or MinGW is missing: make setup')
   const last = join(DRIVE, 'preload.cjs')
   if (fs.existsSync(last)) return
   fs.mkdirSync(PREFIX, { recursive: true })
