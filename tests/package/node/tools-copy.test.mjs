@@ -209,12 +209,9 @@ test('a value that breaks its JSON Schema is sent with a warning', async (t) => 
 
 test('lines of text keep the names of headers and fields, and the type of their reader', async (t) => {
   const { broker, registry, consume, send, register } = await start(t)
-  const input = Buffer.from('\xef\xbb\xbfa:1\tx\n\xe9:1\ty\n', 'latin1')
-  const { err } = await run(`produce --topic h --keep-bom --property parse.headers=true ${broker}`, {
-    input,
-    status: 1,
-  })
-  assert.match(err, /Line 1.* byte order mark.*\n.*Line 2 is invalid: a header's name is not UTF-8/)
+  const input = Buffer.from('a:1\tw\n\xef\xbb\xbfa:1\tx\n\xe9:1\ty\n', 'latin1')
+  const { err } = await run(`produce --topic h --property parse.headers=true ${broker}`, { input, status: 1 })
+  assert.match(err, /Line 2.* byte order mark.*\n.*Line 3 is invalid: a header's name is not UTF-8/)
 
   const { id } = await register('users', 'syntax = "proto3"; message User { string user_id = 1; }', 'PROTOBUF')
   await send('users', { value: framed(id, '00 0a0137') })

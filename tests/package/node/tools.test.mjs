@@ -170,11 +170,12 @@ test('input from PowerShell is sent as UTF-8, and binary input as it is', async 
   const binary = Buffer.from('fffe0000ff', 'hex')
   const { err } = await run(`produce ${at}`, { input: binary, status: 1 })
   assert.match(err, /--keep-bom\n.*byte order mark of UTF-16.* No line was sent/)
-  await run(`produce ${at} --keep-bom`, { input: binary })
+  assert.equal((await run(`produce ${at} --keep-bom`, { input: binary })).err, '')
   await run(`produce ${at}`, { input: binary.subarray(0, 1) })
+  await run(`produce ${at}`, { input: Buffer.from('fffe0102', 'hex') })
   assert.deepEqual(
-    (await run(`consume ${at} --from-beginning --max-messages 6`)).bytes,
-    Buffer.concat([Buffer.from('上 홍길동\n🍎\nbig\nmarked\n'), binary, Buffer.from('0aff0a', 'hex')]),
+    (await run(`consume ${at} --from-beginning --max-messages 7`)).bytes,
+    Buffer.concat([Buffer.from('上 홍길동\n🍎\nbig\nmarked\n'), binary, Buffer.from('0aff0afffe01020a', 'hex')]),
   )
 
   await run(`queues --send q --create ${queue}`, { input: utf16('é\r\n') })

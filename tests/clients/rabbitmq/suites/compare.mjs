@@ -90,7 +90,9 @@ for (const [suite, { install, copy }] of Object.entries(SUITES))
     if ((await readFile(`${cwd}/installed`, 'utf8').catch(() => '')) !== install) {
       await rm(cwd, { recursive: true, force: true })
       await mkdir(cwd, { recursive: true })
-      const { code, output } = await run('bash', ['-ec', `${fromRoot('scripts/unix/rabbitmq.sh')}\n${install}`], { cwd })
+      const { code, output } = await run('bash', ['-ec', `${fromRoot('scripts/unix/rabbitmq.sh')}\n${install}`], {
+        cwd,
+      })
       assert.equal(code, 0, output)
       await writeFile(`${cwd}/installed`, install)
     }

@@ -2,9 +2,10 @@
 import { warn } from './output.js'
 
 const MARKS = Object.entries({ 'utf-8': '\xef\xbb\xbf', 'utf-16le': '\xff\xfe', 'utf-16be': '\xfe\xff' })
+const HEAD_BYTES = 1 << 16
 
 /**
- * Yields input that begins with a byte order mark as UTF-8 without one, and other input unchanged.
+ * Yields text that begins with a byte order mark as UTF-8 without one, and other input unchanged.
  * @param {AsyncIterable<Buffer>} input
  * @param {(cause: Error) => Error} refusal makes the error for invalid UTF-16
  */
@@ -16,7 +17,13 @@ export async function* withoutMark(input, refusal) {
       head += chunk.toString('latin1')
       // A pipe can split the mark.
       if (MARKS.some(([, mark]) => mark.length > head.length && mark.startsWith(head))) continue
-      const [encoding = 'utf-8', mark = ''] = MARKS.find(([, mark]) => head.startsWith(mark)) ?? []
+      let [encoding = 'utf-8', mark = ''] = MARKS.find(([, mark]) => head.startsWith(mark)) ?? []
+      // In UTF-16, each line break has a zero byte. Without one, the input is binary.
+      if (encoding !== 'utf-8' && !head.includes('\0')) {
+        if (head.length < HEAD_BYTES) continue
+        encoding = 'utf-8'
+        mark = ''
+      }
       convert = encoding === 'utf-8' ? (bytes = Buffer.alloc(0)) => bytes : fromUtf16(encoding, refusal)
       chunk = Buffer.from(head.slice(mark.length), 'latin1')
     }

@@ -24,8 +24,13 @@ export const encoded = (bytes, note, encoder) => (bytes && encoder ? encoder.enc
 /** For a part that now begins with its schema's id: readers would trust the header instead. @param {Headers} headers @param {string} part */
 const withoutSchemaId = (headers, part) => headers.filter(([name, bytes]) => name !== `__${part}_schema_id` || !bytes)
 
-/** The format of Kafka's LineMessageReader. @param {Properties} properties @returns {Parse} */
-export function textParser(properties) {
+/**
+ * The format of Kafka's LineMessageReader.
+ * @param {Properties} properties
+ * @param {boolean} [keepsMark] if so, a byte order mark is expected
+ * @returns {Parse}
+ */
+export function textParser(properties, keepsMark) {
   const isLenient = properties.isOn('ignore.error')
   /** Makes a function that gives what is before the separator, and the rest. @param {string} name @param {string} fallback */
   function splitter(name, fallback, isOptional = isLenient) {
@@ -63,7 +68,7 @@ export function textParser(properties) {
     return headers
   }
   return (line, note, encoders) => {
-    if (!encoders.value && line[0] >= 0xef && BYTE_ORDER_MARK.test(line.toString('latin1', 0, 3)))
+    if (!keepsMark && !encoders.value && line[0] >= 0xef && BYTE_ORDER_MARK.test(line.toString('latin1', 0, 3)))
       note('it begins with a byte order mark, which is sent too. Save the input as UTF-8 without one')
     const [listed, rest] = splitHeaders(line)
     const [key, value] = splitKey(rest)

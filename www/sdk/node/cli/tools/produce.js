@@ -18,7 +18,7 @@ export async function produce(values) {
   const properties = new Properties(values)
   if (values['line-reader'] && !/\b(Line|Avro|Protobuf|JsonSchema)MessageReader$/.test(values['line-reader']))
     wrong('--line-reader: this class is not supported')
-  const parse = values.json ? jsonParser(properties) : textParser(properties)
+  const parse = values.json ? jsonParser(properties) : textParser(properties, values['keep-bom'])
   const openKey = values.json || properties.isOn('parse.key') ? encoderOf('key', topic, values, properties) : undefined
   const openValue = encoderOf('value', topic, values, properties)
   const askedAcks = properties.choice('acks', ['all', '-1', '0', '1'])
