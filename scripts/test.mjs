@@ -2,11 +2,10 @@
 //
 // A step that fails stops only those that need it. Skipped tests are listed at the end; where CI is set, they fail the run.
 // TABMQ_STEP_LIMIT_S is the longest time of one step (default: 5400).
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Failure, numberOf } from './lib/env.mjs'
-import { remove } from './lib/files.mjs'
+import { remove, temporaryFolder } from './lib/files.mjs'
 import { exitCodeOf, main } from './lib/processes.mjs'
 import { rust } from './lib/rust.mjs'
 import { PROFILE, STEPS, TIERS } from './lib/test-steps.mjs'
@@ -96,7 +95,7 @@ async function runAll(names) {
   process.env.TABMQ_STEP_LIMIT_S = String(numberOf('TABMQ_STEP_LIMIT_S', 5400))
   await rust()
 
-  const folder = await mkdtemp(join(tmpdir(), 'tabmq-test-'))
+  const folder = await temporaryFolder()
   const skips = join(folder, 'skips')
   Object.assign(process.env, { TABMQ_SKIPS: skips, TABMQ_BUSY: join(folder, 'busy') })
   await writeFile(skips, '')
@@ -104,9 +103,7 @@ async function runAll(names) {
     await (name in TIERS ? TIERS[name](runner) : runner.run(name))
     await background
   }
-  const skipped = (await readFile(skips, 'utf8')).split('\n').filter(Boolean)
-  await remove(folder)
-  report(skipped)
+  report((await readFile(skips, 'utf8')).split('\n').filter(Boolean))
 }
 
 const args = process.argv.slice(2)

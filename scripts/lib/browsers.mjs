@@ -3,7 +3,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, join } from 'node:path'
 import { download, downloadPrograms } from './download.mjs'
-import { BIN, Failure, IS_WINDOWS, find, findAll, say, versionOf } from './env.mjs'
+import { BIN, EXE, Failure, IS_WINDOWS, find, findAll, say, versionOf } from './env.mjs'
 import { locked } from './files.mjs'
 import { DISTRIBUTION, IS_ROOT, systemPackages } from './system.mjs'
 import { geckodriver } from './tools.mjs'
@@ -172,6 +172,8 @@ async function downloadDriver({ name, systems, latest, archive }, major) {
   const version = new RegExp(`${major}(\\.\\d+){3}`).exec(text)?.[0]
   if (!version) throw new Failure(`${latest(major)} names no version`)
   await downloadPrograms(archive(version, system), [name])
+  const path = join(BIN, name + EXE)
+  if (!versionOf(path)) throw new Failure(`the download does not run; this shows why: "${path}" --version`)
 }
 
 /**

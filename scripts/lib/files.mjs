@@ -1,10 +1,11 @@
 // Changes to files that other processes may be using.
 import { createHash } from 'node:crypto'
-import { cp, mkdir, rename, rm } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { tryLock } from '../../www/sdk/node/folder/lock.js'
+import { removeTree } from '../../www/sdk/node/folder/remove.js'
 import { Failure, say } from './env.mjs'
 
 /**
@@ -28,6 +29,18 @@ export async function move(from, to) {
   }
 }
 
+/** @returns {never} */
+function refuseTemporary() {
+  throw new Failure(`${tmpdir()} can't be written to: set TMPDIR, or TEMP on Windows, to another folder`)
+}
+
+/** A new folder that is deleted when this process exits. */
+export async function temporaryFolder() {
+  const folder = await mkdtemp(join(tmpdir(), 'tabmq-')).catch(refuseTemporary)
+  process.on('exit', () => removeTree(folder))
+  return folder
+}
+
 /**
  * Does work that writes to something, after any other that does. The lock is that of the package's data folders,
  * which needs no npm package, and ends with its process.
@@ -38,9 +51,7 @@ export async function move(from, to) {
 export async function locked(subject, work) {
   const name = createHash('sha256').update(`${process.getuid?.()} ${subject}`).digest('hex').slice(0, 12)
   const folder = join(tmpdir(), `tabmq-${name}`)
-  await mkdir(folder, { recursive: true }).catch(() => {
-    throw new Failure(`${tmpdir()} can't be written to: set TMPDIR, or TEMP on Windows, to another folder`)
-  })
+  await mkdir(folder, { recursive: true }).catch(refuseTemporary)
   for (let tries = 0; ; tries++) {
     const lock = await tryLock(folder)
     if ('release' in lock) return work().finally(lock.release)

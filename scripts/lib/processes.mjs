@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { constants } from 'node:os'
 import { basename } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { watchNpm } from '../../www/sdk/node/cli/npx.js'
 import { isRunning } from '../../www/sdk/node/folder/lock.js'
 import { Failure, IS_WINDOWS, ROOT, say } from './env.mjs'
 
@@ -153,12 +154,12 @@ async function exit(code) {
  * @param {() => unknown} work
  * @param {number} [owner] the process that the script must not outlive
  */
-export async function main(work, owner = process.env.npm_lifecycle_event ? process.ppid : 0) {
+export async function main(work, owner) {
   isMain = true
   for (const name of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']))
     process.on(name, () => exit(128 + constants.signals[name]))
-  // npm passes a signal only to its shell.
   if (owner) setInterval(() => isRunning(owner) || exit(1), 200).unref()
+  else if (process.env.npm_lifecycle_event) watchNpm(() => exit(1))
   /** @param {Error} error */
   const fail = (error) => {
     if (isExiting) return

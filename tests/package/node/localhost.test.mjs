@@ -84,6 +84,16 @@ test('a port that another program has only at ::1 opens, and a closed cluster fr
   for (const address of others) await until(`${address} is closed`, async () => (await knock(address)) !== 'connected')
 })
 
+test('the command warns of each port that another program has at ::1', async (t) => {
+  const port = await freePorts(2)
+  const taken = HAS_IPV6 ? [port, port + 1] : []
+  for (const each of taken) await occupy(t, each, '::1')
+  const { printed } = tabmq(t, '--port', String(port), '--amqp-port', String(port + 1))
+  const warned = () => [...printed.err.matchAll(/another program has port (\d+) at ::1/g)].map(([, at]) => Number(at))
+  await until('it is ready, and has warned', () => /^ready/m.test(printed.out) && warned().length >= taken.length)
+  assert.deepEqual(warned().sort(), taken)
+})
+
 test('the hosts localhost and 0.0.0.0 have both addresses of localhost', async (t) => {
   for (const host of ['localhost', '0.0.0.0']) {
     const cluster = await open(t, { brokers: 1, config: {} })

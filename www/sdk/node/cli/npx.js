@@ -23,7 +23,11 @@ function describe(pid) {
 
 /** Calls `end` when the npx that has started this process is gone. @param {() => void} end */
 export function watchNpx(end) {
-  if (process.env.npm_command !== 'exec') return
+  if (process.env.npm_command === 'exec') watchNpm(end)
+}
+
+/** Calls `end` when this process's parent is gone, or the parent of its shell. @param {() => void} end */
+export function watchNpm(end) {
   const parent = process.ppid
   // Windows ends the shell together with npx, but gives an orphan no new parent.
   if (process.platform === 'win32') return void setInterval(() => isRunning(parent) || end(), LOOK_MS).unref()

@@ -28,7 +28,7 @@ export async function checkUnused(host, port, platform = process.platform) {
 
 /**
  * Opens the port of `first` at the other address of localhost too, because some clients try only one. It does nothing
- * if the machine lacks that address, or if another program has the port there.
+ * if the machine lacks that address, and warns if another program has the port there.
  * @param {Server} first listens already
  * @param {Server} second
  * @param {string} host that `first` was given
@@ -38,14 +38,17 @@ export async function listenBeside(first, second, host, asked) {
   const { address, port } = /** @type {AddressInfo} */ (first.address())
   if (host !== 'localhost' && address !== '127.0.0.1' && address !== '0.0.0.0') return
   const other = address === '::1' ? '127.0.0.1' : '::1'
-  const isUsed = await checkUnused(other, asked).catch(() => true)
-  if (isUsed || !first.listening) return
+  /** @type {NodeJS.ErrnoException | undefined} */
+  let error = await checkUnused(other, asked).catch((error) => error)
+  if (!first.listening) return
   // Not `once`: a server that is closed first emits neither `listening` nor `error`.
-  await new Promise((resolve) => {
+  error ??= await new Promise((resolve) => {
     second.on('error', resolve).on('close', resolve).on('listening', resolve)
     second.listen({ host: other, port, backlog: BACKLOG })
   })
   if (!first.listening) second.close()
+  else if (asked !== 0 && error?.code === 'EADDRINUSE')
+    console.warn(`tabmq: another program has port ${port} at ${other}, so use ${address} in place of localhost`)
 }
 
 /** The servers of one port: one for its host, and one for `listenBeside`. */
