@@ -1,11 +1,11 @@
 // The environment of a user who has only what the README asks for.
-import { mkdir, symlink } from 'node:fs/promises'
+import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { findBrowsers } from '../../scripts/lib/browsers.mjs'
 import { findAll } from '../../scripts/lib/env.mjs'
 
 /** npm runs its scripts with sh, and Rust's linker is cc. */
-const NEEDED = ['node', 'npm', 'npx', 'sh', 'git', 'cargo', 'rustc', 'rustdoc', 'rustup', 'cc', 'ld', 'as']
+const NEEDED = ['node', 'npm', 'npx', 'sh', 'cargo', 'rustc', 'rustdoc', 'rustup', 'cc', 'ld', 'as']
 
 /**
  * Git has its defaults of Windows. On Linux, the PATH has no bash, make, sed, awk, tar or other such program.
@@ -21,5 +21,7 @@ export async function bareEnvironment(folder) {
     const [path] = findAll([name])
     if (path) await symlink(path, join(PATH, basename(path)))
   }
+  // Git's own scripts need sed, which Git for Windows brings along.
+  await writeFile(join(PATH, 'git'), `#!/bin/sh\nPATH='${process.env.PATH}' exec git "$@"\n`, { mode: 0o755 })
   return { ...env, PATH }
 }
