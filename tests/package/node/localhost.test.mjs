@@ -88,8 +88,9 @@ test('the command warns of each port that another program has at ::1', async (t)
   const port = await freePorts(2)
   const taken = HAS_IPV6 ? [port, port + 1] : []
   for (const each of taken) await occupy(t, each, '::1')
-  const { printed } = tabmq(t, '--port', String(port), '--amqp-port', String(port + 1))
-  const warned = () => [...printed.err.matchAll(/another program has port (\d+) at ::1/g)].map(([, at]) => Number(at))
+  const { printed } = tabmq(t, '--port', String(port), '--amqp-port', String(port + 1), '--host', '0.0.0.0')
+  const warned = () =>
+    [...printed.err.matchAll(/has port (\d+) at ::1, so use 127\.0\.0\.1/g)].map(([, at]) => Number(at))
   await until('it is ready, and has warned', () => /^ready/m.test(printed.out) && warned().length >= taken.length)
   assert.deepEqual(warned().sort(), taken)
 })

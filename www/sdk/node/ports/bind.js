@@ -47,8 +47,10 @@ export async function listenBeside(first, second, host, asked) {
     second.listen({ host: other, port, backlog: BACKLOG })
   })
   if (!first.listening) second.close()
-  else if (asked !== 0 && error?.code === 'EADDRINUSE')
-    console.warn(`tabmq: another program has port ${port} at ${other}, so use ${address} in place of localhost`)
+  else if (asked !== 0 && error?.code === 'EADDRINUSE') {
+    const own = other === '::1' ? '127.0.0.1' : '[::1]'
+    console.warn(`tabmq: another program has port ${port} at ${other}, so use ${own} in place of localhost`)
+  }
 }
 
 /** The servers of one port: one for its host, and one for `listenBeside`. */
