@@ -22,6 +22,6 @@ export async function bareEnvironment(folder) {
     if (path) await symlink(path, join(PATH, basename(path)))
   }
   // Git's own scripts need sed, which Git for Windows brings along.
-  await writeFile(join(PATH, 'git'), `#!/bin/sh\nPATH='${process.env.PATH}' exec git "$@"\n`, { mode: 0o755 })
-  return { ...env, PATH }
+  await writeFile(join(PATH, 'git'), `#!/bin/sh\nPATH="$TABMQ_GIT_PATH" exec git "$@"\n`, { mode: 0o755 })
+  return { ...env, PATH, TABMQ_GIT_PATH: process.env.PATH }
 }
