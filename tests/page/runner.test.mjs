@@ -8,12 +8,13 @@ import { handledIn, noteHandled } from '../../www/js/services/handled.js'
 import { Runner } from '../../www/js/services/runner.js'
 
 /** Gives a runner the messages a, b and c. */
-function start(decide = ({ text }) => [{ output: 'out', value: text }], settings = {}) {
-  const places = { inputs: [{ name: 'in' }], outputs: [{ name: 'out' }] }
-  const service = checkService('kafka', { name: 'worker', ...places, handler: '//', ...settings })
+function start(decide = ({ text }) => [{ output: 'out', value: text }], { broker = 'kafka', ...settings } = {}) {
+  const kind = broker === 'kafka' ? 'topic' : 'queue'
+  const places = { inputs: [{ kind, name: 'in' }], outputs: [{ kind, name: 'out' }] }
+  const service = checkService(broker, { name: 'worker', ...places, handler: '//', workMs: 0, ...settings })
   const seen = { calls: [], sends: [], settled: [], interrupted: 0 }
   const runner = new Runner(service, {
-    broker: 'kafka',
+    broker,
     seed: () => null,
     hindered() {},
     report: ({ type, count }) => (seen.interrupted += type === 'interrupted' ? count : 0),
@@ -53,6 +54,23 @@ test('results are stored side by side, and no message is acknowledged before its
   seen.sends[3].confirm()
   await done
   assert.deepEqual([seen.calls, seen.settled], [['a1', 'b1', 'c1'], [...'abc']])
+})
+
+test('a handler waits for each result, unless a crash repeats many messages anyway', async () => {
+  for (const settings of [
+    { options: { commit: 'manual' } },
+    { workMs: 1 },
+    { broker: 'rabbitmq' },
+    { broker: 'activemq' },
+  ]) {
+    const { runner, seen, done } = start(undefined, settings)
+    await idle()
+    assert.deepEqual(seen.calls, ['a1'])
+    runner.end()
+    seen.sends[0].confirm()
+    await done
+    assert.deepEqual([seen.calls, seen.settled, seen.interrupted], [['a1'], [], 1])
+  }
 })
 
 test('at its end, a runner acknowledges nothing behind a message whose result is missing', async () => {

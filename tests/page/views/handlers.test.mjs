@@ -249,6 +249,40 @@ test('delayed messages that fail hold up no others', { timeout: 120_000 }, async
   })
 })
 
+test('a handler that ignores duplicates loses no results in a crash or a reload', { timeout: 120_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'transactions' })
+  const system = services(page)
+  const [inputs, outputs] = [[{ name: 'in' }], [{ name: 'out' }]]
+  // With one of three brokers stopped, the output takes nothing.
+  const configEntries = [{ name: 'min.insync.replicas', value: '3' }]
+  const topics = [
+    { topic: 'in', numPartitions: 1, replicationFactor: 3 },
+    { topic: 'out', numPartitions: 1, replicationFactor: 3, configEntries },
+  ]
+  await page.evaluate((topics) => globalThis.tabmq.admin.createTopics({ topics }), topics)
+  const handler = "if (state[message.text]) return\nsend('out')\nstate[message.text] = 1"
+  await system.put({ name: 'once', inputs, outputs, handler, running: false, options: { sessionTimeout: 1000 } })
+  await system.put({ name: 'reader', inputs: outputs, handler: 'state[message.text] = 1' })
+  for (const name of ['once', 'reader']) await system.allow(name)
+  const keysOf = async (name) => (await system.stateOf(name)).rows.length
+
+  for (const [round, isReloaded] of [false, true].entries()) {
+    await system.put({ name: 'source', outputs: inputs, text: `${round}.{n}`, count: 30, rate: 2000 })
+    await becomes(async () => (await system.status('source')).isFinished, true)
+    await page.evaluate(() => globalThis.tabmq.cluster.stop(3))
+    await system.start('once')
+    await until('the handler has run ahead', async () => (await keysOf('once')) > 30 * round + 1)
+    await system.crash('once')
+    assert.equal(await keysOf('reader'), 30 * round)
+    if (isReloaded) await page.reload().then(() => ready(page))
+    else await page.evaluate(() => globalThis.tabmq.cluster.start(3))
+    await system.start('once')
+    await becomes(() => keysOf('reader'), 30 * (round + 1))
+    await system.stop('once')
+  }
+  assert.doesNotMatch(await page.evaluate(() => localStorage['tabmq.clients/playground/kafka']), /"outbox"/)
+})
+
 test('a handler without outputs pauses while its dead-letter queue is replaced', async (t) => {
   const page = await open(t, { view: 'rabbitmq/play', oneBroker: true })
   const system = services(page, 'rabbitmq')

@@ -2,6 +2,7 @@
 import { t } from '../i18n/index.js'
 import { LIMITS } from './checks.js'
 import { noteHandled } from './handled.js'
+import { Outbox } from './outbox.js'
 
 /**
  * @typedef {import('./types.js').HandlerError} HandlerError
@@ -35,6 +36,7 @@ export class Handler {
   /** The JSON of each key's value. The key that was changed longest ago is the first. @type {Map<string, string>} */
   state = new Map()
   forgottenKeys = 0
+  outbox = new Outbox()
   /** @type {import('./types.js').Status['delays']} */ delays = []
   /** Since the last error. */ hasSucceeded = false
 
@@ -87,6 +89,7 @@ export class Handler {
   reset(entries = []) {
     this.#restart()
     this.state.clear()
+    this.outbox = new Outbox()
     this.#chars = this.forgottenKeys = 0
     for (const [key, json] of entries) this.#put(key, json)
   }
@@ -103,12 +106,18 @@ export class Handler {
   async #run(calls, decisions) {
     const { Sandbox } = await import('./sandbox.js')
     if (!this.#text || this.needsConsent || this.#failed?.error.kind === 'syntax') return
+    const knownAt = calls.findIndex((call) => this.outbox.get(call))
+    if (knownAt === 0) return void decisions.push(this.outbox.get(calls[0]) ?? [])
+    if (knownAt > 0) calls = calls.slice(0, knownAt)
+    const isAhead = calls.length > 1
     const sandbox = (this.#sandbox ??= new Sandbox(this.#text, [...this.state], (error) => this.fail(error)))
     // A later call of the same turn may have set a key again.
     const forgotten = this.#forgotten.splice(0).filter((key) => !this.state.has(key))
-    await sandbox.ask({ calls, forgotten, delays: this.delays }, (answer) =>
-      decisions.push(this.#take(calls.at(decisions.length), answer)),
-    )
+    await sandbox.ask({ calls, forgotten, delays: this.delays }, (answer) => {
+      const call = calls.at(decisions.length)
+      if (call && isAhead && answer.changes.length && !answer.error) this.outbox.add(call, answer.sends)
+      decisions.push(this.#take(call, answer))
+    })
     if (sandbox.isEnded && sandbox === this.#sandbox) this.#restart()
   }
 

@@ -148,7 +148,7 @@ export class Registry extends Notifier {
     this.isNew &&= !saved
     this.clear()
     /** @type {Service[]} */ const started = []
-    this.saved.intact(this.restore(saved), ({ vhost, service: given, instances, state, isAllowed }) => {
+    this.saved.intact(this.restore(saved), ({ vhost, service: given, instances, state, outbox, isAllowed }) => {
       const [service, system] = [checkService(this.broker, given), this.system(String(vhost))]
       if (typeof vhost !== 'string' || system.get(service.name) || system.instances.length >= LIMITS.allInstances)
         throw new TypeError()
@@ -161,6 +161,7 @@ export class Registry extends Notifier {
       if (isAllowed === true) allowHandlers([service])
       const entry = Object.assign(system.enter(service, savedInstances(instances, '')), { hasRun })
       entry.handler.reset(rows.map(({ key, json }) => [key, json]))
+      this.saved.intact(outbox, (row) => entry.handler.outbox.restore(row))
       started.push(service)
     })
     this.changed()
@@ -183,6 +184,7 @@ export class Registry extends Notifier {
           service,
           instances: instances.map(({ name, isWanted }) => ({ name, isWanted })),
           ...(service.handler && { isAllowed: !handler?.needsConsent, state: system.stateOf(service.name).rows }),
+          ...(service.handler && handler?.outbox.size && { outbox: handler.outbox.rows }),
         }
       }),
     )

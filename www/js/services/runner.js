@@ -34,8 +34,9 @@ import { RUNAWAY, aliasOf, fill, sizeOf } from './model.js'
 /** An instance takes the messages for so much work at once, in ms. Timers are too coarse for each short one. */
 const BATCH_MS = 100
 const BATCH_MAX = 500
-/** A crash can make a handler run again for so many messages, whose results were not stored yet. */
-const HANDLED_MAX = 50
+/** A handler's messages take a round trip each, unless it runs ahead of the broker. */
+const HANDLED_MAX = 20
+const AHEAD_MAX = 50
 const RESEND_MS = 1000
 const TICK_MS = 20
 /** A source waits when the messages of so many seconds, or so many bytes, are not confirmed. */
@@ -70,7 +71,14 @@ export class Runner {
 
   /** How many messages to give to `handle`. */
   get batchSize() {
-    return Math.min(this.service.handler ? HANDLED_MAX : BATCH_MAX, Math.ceil(BATCH_MS / this.service.workMs))
+    const handled = this.#mayRunAhead ? AHEAD_MAX : HANDLED_MAX
+    return Math.min(this.service.handler ? handled : BATCH_MAX, Math.ceil(BATCH_MS / this.service.workMs))
+  }
+
+  /** Only where a crash repeats many messages anyway: all since Kafka's last automatic commit. */
+  get #mayRunAhead() {
+    const { workMs, failureRate, options } = this.service
+    return !workMs && !failureRate && 'commit' in options && options.commit === 'auto'
   }
 
   /** @param {Service} service */
@@ -146,7 +154,8 @@ export class Runner {
     for (const message of messages) this.#begun.delete(message)
     for (const input of new Set(messages.map((message) => message.input))) {
       const own = messages.filter((message) => message.input === input)
-      this.#adapter.report({ type, input, count: own.length, marks: own.flatMap(marksOf) })
+      const origins = this.service.handler ? own.map(({ origin }) => origin) : []
+      this.#adapter.report({ type, input, count: own.length, marks: own.flatMap(marksOf), origins })
     }
   }
 
@@ -222,42 +231,31 @@ export class Runner {
   }
 
   /**
-   * Without a work time, the handler gets later messages while the broker still stores the results of earlier ones. Each
-   * is acknowledged once its own are stored, and those before it are settled.
+   * If the handler decides on several messages at once, their results are sent side by side. Each is acknowledged once its
+   * own are stored, and those before it are settled.
    * @param {Incoming[]} messages
    * @param {() => boolean} isRevoked
    */
   async #handleEach(messages, isRevoked) {
-    /** False once one has been left unsettled. */ let settled = Promise.resolve(true)
-    let hasTrouble = false
-    /** @param {Parcel} parcel */
+    /** Resolves with what is still unsent. @param {Parcel} parcel */
     const tryOnce = (parcel) =>
       this.#send(parcel.output, parcel.results).then(
         () => [],
-        () => {
-          hasTrouble = true
-          return [parcel]
-        },
+        () => [parcel],
       )
-    /** @type {Attempt[]} */ let decided = []
-    for (const [at, message] of messages.entries()) {
-      const { workMs, failureRate } = this.service
-      const isQuick = !workMs && !hasTrouble && !this.#isHindered
-      // Each question waits twice for the page's thread, which is busy drawing.
-      if (!decided.length) decided = await this.#decide(isQuick && !failureRate ? messages.slice(at) : [message])
-      const [{ outcome, unsent: parcels }] = decided.splice(0, 1)
-      // What the handler has decided before a stop is still sent, so that it need not run again.
-      const isEarly = isQuick && outcome === 'completed' && (messages.length > 1 || this.isEnded)
-      const left = isEarly ? Promise.all(parcels.map(tryOnce)) : [parcels]
-      settled = settled.then(async (isInTurn) => {
-        const unsent = (await left).flat()
-        if (isInTurn && !(await this.#conclude(message, { outcome, unsent }))) await this.#recover(message)
-        return isInTurn && !this.#begun.has(message)
-      })
-      if (!isEarly || hasTrouble) await settled
-      if (!decided.length && (this.isEnded || isRevoked())) break
+    for (const rest = [...messages]; rest.length;) {
+      const isAhead = this.#mayRunAhead && !this.#isHindered
+      // What it has decided before a stop is still sent, so that it need not run again.
+      const attempts = (await this.#decide(isAhead ? rest : [rest[0]])).map(async ({ outcome, unsent }) => ({
+        outcome,
+        unsent: isAhead ? (await Promise.all(unsent.map(tryOnce))).flat() : unsent,
+      }))
+      for (const [at, message] of rest.splice(0, attempts.length).entries()) {
+        if (!(await this.#conclude(message, await attempts[at]))) await this.#recover(message)
+        if (this.#begun.has(message)) return void (await Promise.all(attempts))
+      }
+      if (this.isEnded || isRevoked()) return
     }
-    await settled
   }
 
   /**
@@ -274,7 +272,10 @@ export class Runner {
       return [{ outcome: 'failed', unsent: [] }]
     }
     while (!this.isEnded && this.service.handler) {
-      const calls = messages.map((message) => this.#callOf(message, retry ?? attemptOf(message)))
+      const calls = messages.map((message) => ({
+        ...this.#callOf(message, retry ?? attemptOf(message)),
+        origin: retry ? '' : message.origin,
+      }))
       const decisions = (await this.#adapter.decide(calls)).filter((one) => one !== 'held')
       if (decisions.length)
         return decisions.map((sends, at) => {
@@ -299,7 +300,7 @@ export class Runner {
     if (!refused) return true
     await this.#wait(() => this.service.workMs)
     if (outcome === 'failed' || refused.size) return false
-    if (this.isEnded && this.service.workMs) return true
+    if (this.isEnded && !this.#mayRunAhead) return true
     this.report(outcome, [message])
     message.ack()
     return true

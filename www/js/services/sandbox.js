@@ -193,9 +193,12 @@ function serve(scope, handle, max) {
     for (const key of forgotten) keep(key, undefined)
     for (const [key, json] of known) keep(key, json)
     const until = performance.now() + max.turnMs
+    let room = max.state
     for (let isLast = false; !isLast;) {
       const answer = await answerTo(calls.shift(), data)
-      isLast = !calls.length || Boolean(answer.fault) || performance.now() > until
+      // These sends are saved with the state (outbox.js).
+      if (answer.changes.length) room -= JSON.stringify(answer.sends).length
+      isLast = !calls.length || Boolean(answer.fault) || performance.now() > until || room < 0
       scope.postMessage({ ...answer, isLast })
     }
   }

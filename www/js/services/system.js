@@ -309,6 +309,8 @@ export class System {
           const { tally, handler } = entry
           if (report.type === 'refused') return handler.fail({ kind: 'refused', message: report.reason, line: null })
           handler.hasSucceeded ||= report.type === 'completed'
+          if ('origins' in report && report.type !== 'interrupted' && handler.outbox.remove(report.origins))
+            this.registry.saveSoon()
           tally.add(report)
           this.#experiment.listen?.(instance.service, report)
           this.#accounts.add({ report, tally, service: instance.service, subscriptions: instance.reads })

@@ -376,7 +376,7 @@ export type Copy = {
 export type Ending = 'completed' | 'deadLettered' | 'dropped' | 'runaway'
 
 export type Report =
-  | { type: Ending | 'interrupted'; count: number; input: number; marks: Mark[] }
+  | { type: Ending | 'interrupted'; count: number; input: number; marks: Mark[]; origins: string[] }
   | { type: 'stored'; count: number; output: number; copies: Copy[] }
   | { type: 'sent'; count: number; ids: string[] }
   | { type: 'failed'; count: number }
@@ -388,6 +388,8 @@ export interface Call {
   service: string
   input: string
   outputs: string[]
+  /** As in `Incoming`, but not in a retry. */
+  origin?: string
   traceparent: string
   id: string
   key: string
