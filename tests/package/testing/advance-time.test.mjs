@@ -200,6 +200,26 @@ test('retention applies to many replicated topics, of which one is being deleted
     assert.equal(low, '1')
 })
 
+test('a topic that is created again during advanceTime keeps its new records', { timeout: 60_000 }, async (t) => {
+  const config = { 'log.retention.ms': HOUR }
+  const cluster = await open(t, { brokers: 1, config, topics: ['orders'] })
+  const kafka = cluster.kafka()
+  const admin = kafka.admin()
+  const send = () => kafka.producer().send({ topic: 'orders', messages: [{ value: 'x' }] })
+  await send()
+  // The clock asks for the configs after it has noted where the old topic ends.
+  const createAgain = async (options) => {
+    await admin.deleteTopics({ topics: ['orders'] })
+    await admin.createTopics({ topics: [{ topic: 'orders' }] })
+    await send()
+    return admin.describeConfigs(options)
+  }
+  t.mock.method(Object.getPrototypeOf(admin), 'describeConfigs', createAgain, { times: 1 })
+  await cluster.advanceTime(HOUR)
+  const [{ low, high }] = await admin.fetchTopicOffsets('orders')
+  assert.deepEqual([low, high], ['0', '1'])
+})
+
 test('a stored cluster refuses advanceTime', { timeout: 60_000 }, async (t) => {
   const dataDir = await mkdtemp(join(tmpdir(), 'tabmq-'))
   defer(t, () => rm(dataDir, { recursive: true }), { last: true })

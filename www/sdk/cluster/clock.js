@@ -154,7 +154,7 @@ export class Clock {
       return (deleters[turn++ % DELETERS_MAX] ??= this.#kafka.admin())
     }
     const retaining = [...topics].map(([id, topic]) =>
-      this.#unlessDeleted(id, () => this.#retain(topic, nextDeleter), ended),
+      this.#unlessDeleted(id, () => this.#retain(id, topic, nextDeleter), ended),
     )
     await Promise.allSettled(retaining)
     await Promise.all(deleters.map((deleter) => deleter.disconnect()))
@@ -163,10 +163,11 @@ export class Clock {
 
   /**
    * Deletes the records whose age, with the steps since they were stored, has reached `retention.ms`.
+   * @param {string} id
    * @param {Aged} topic
    * @param {() => Admin} nextDeleter
    */
-  async #retain({ name, marks }, nextDeleter) {
+  async #retain(id, { name, marks }, nextDeleter) {
     if (marks.every(({ length }) => length === 0)) return
     const resources = [{ type: ConfigResourceTypes.TOPIC, name }]
     const [{ configEntries }] = (await this.#admin.describeConfigs({ resources })).resources
@@ -196,7 +197,11 @@ export class Clock {
       }
       if (start > 0) partitions.push({ partition, offset: String(start) })
     }
-    if (partitions.length > 0) await nextDeleter().deleteTopicRecords({ topic: name, partitions })
+    if (partitions.length === 0) return
+    // Records are deleted by their topic's name, which a new topic may have by now.
+    const { topics } = await this.#admin.describeTopics({ topics: [name] })
+    if (topics[0].topicId !== id) return
+    await nextDeleter().deleteTopicRecords({ topic: name, partitions })
     for (const { partition, offset } of partitions)
       marks[partition] = marks[partition].filter(({ end }) => end > Number(offset))
   }
