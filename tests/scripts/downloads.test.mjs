@@ -51,6 +51,7 @@ async function computer(t, system = 'linux x64') {
     PATH: join(home, 'path'),
     HOME: home,
     LOCALAPPDATA: home,
+    TEMP: home,
     TABMQ_MIRROR: `http://127.0.0.1:${port}`,
     TABMQ_NPM_READY: '1',
   }
