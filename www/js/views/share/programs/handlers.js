@@ -46,7 +46,7 @@ export const deciding = (broker) => [
   '      get: () => value,',
   '      set(value) {',
   '        delete this[name]',
-  '        Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true })',
+  '        this[name] = value',
   '      },',
   '    })',
   '  try {',
