@@ -224,7 +224,7 @@ test('delayed messages that fail hold up no others', { timeout: 120_000 }, async
     for (const name of ['planner', 'reader']) await system.allow(name)
     await system.put({ name: 'source', outputs: inputs, count: 1 })
     await becomes(() => stateOf(system, 'reader'), { a: 1, b: 1 })
-    assert.match((await system.status('planner')).handlerError.message, /without key/)
+    assert.match((await system.status('planner')).failure, /^Kafka refused its result: .*without key/)
     await becomes(async () => (await system.counts()).lost, 1)
   })
 

@@ -59,7 +59,7 @@ export class Handler {
     const { error } = this
     if (this.needsConsent) return t('handler.waits')
     if (!error) return ''
-    if (!this.#text) return t('service.refused', { reason: error.message })
+    if (error.kind === 'unstored') return t('service.refused', { reason: error.message })
     return t(error.line ? 'handler.failsAt' : 'handler.fails', { line: String(error.line), reason: error.message })
   }
 

@@ -307,7 +307,7 @@ export class System {
         changed: () => this.registry.save(),
         report: (report) => {
           const { tally, handler } = entry
-          if (report.type === 'refused') return handler.fail({ kind: 'refused', message: report.reason, line: null })
+          if (report.type === 'refused') return handler.fail({ kind: 'unstored', message: report.reason, line: null })
           handler.hasSucceeded ||= report.type === 'completed'
           if ('origins' in report && report.type !== 'interrupted' && handler.outbox.remove(report.origins))
             this.registry.saveSoon()

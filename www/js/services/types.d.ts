@@ -213,8 +213,11 @@ export interface Loss {
 }
 
 export interface HandlerError {
-  /** With `syntax`, messages wait for a correction. The others fail the attempt. `refused`: such as an unknown output. */
-  kind: 'syntax' | 'thrown' | 'refused' | 'endless'
+  /**
+   * With `syntax`, messages wait for a correction. The others fail the attempt. `refused`: such as an unknown output.
+   * `unstored`: Kafka has refused a result.
+   */
+  kind: 'syntax' | 'thrown' | 'refused' | 'unstored' | 'endless'
   message: string
   /** From 1. */
   line: number | null
