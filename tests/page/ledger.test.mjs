@@ -283,8 +283,21 @@ test('a delay that only the trial has seen changes the pace', () => {
   const { scenario } = read({ brokers: 1, services })
   const seen = [[], [{ output: 'out', ms: 600_000 }]]
   assert.equal(planOf(scenario, [], [[], []]).pace, 1)
-  assert.equal(planOf(scenario, [], withNewDelays([[], []], seen) ?? []).pace, 20)
+  assert.equal(planOf(scenario, [], withNewDelays([[], []], seen) ?? []).pace, 61)
   assert.equal(withNewDelays(seen, structuredClone(seen)), null)
+})
+
+test('a comparison shortens no delay below five seconds, unless it would never end', () => {
+  const pace = (rate, ...delays) => {
+    const services = [
+      { name: 'shop', outputs: [{ name: 'in' }], rate },
+      { name: 'timer', inputs: [{ name: 'in' }], outputs: [{ name: 'out' }], workMs: 0 },
+    ]
+    const { scenario } = read({ brokers: 1, services })
+    return planOf(scenario, [], [[], delays.map((ms) => ({ output: 'out', ms }))]).pace
+  }
+  assert.deepEqual([pace(1), pace(1, 5000), pace(1, 1000, 4000), pace(1, 30_000)], [10, 1, 1, 6])
+  assert.deepEqual([pace(0.1, 5000), pace(100, 1000, 600_000)], [9, 6])
 })
 
 test('a comparison keeps a waiting queue that a service sends to', () => {

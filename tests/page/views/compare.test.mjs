@@ -369,5 +369,5 @@ test('Compare finds the pace for a delay that the handler has not used yet', { t
   await system.allow('timer')
   await system.put({ name: 'shop', outputs: [{ name: 'orders' }], rate: 100, running: false })
   assert.deepEqual(await compare(page), Array(3).fill([100, 100, 0, 0, 0, 0, 0]))
-  await says(page, '[data-compared]', /were the same on all three brokers.*20× their pace/)
+  await says(page, '[data-compared]', /were the same on all three brokers.*61× their pace/)
 })

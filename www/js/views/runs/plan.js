@@ -14,8 +14,10 @@ import { translate } from '../../setups/translate.js'
 export const MESSAGES = 100
 /** A slow system is sped up, until no service needs longer for its messages. In ms. */
 const WANTED_MS = 10_000
-/** A deadline that is shortened too much is missed merely because the page is busy. */
-const WANTED_WITH_DELAYS_MS = 30_000
+/** A shorter deadline is missed merely because the page is busy. */
+const DELAY_MIN_MS = 5000
+/** To keep to that, a run may take so long. A trial would not wait much longer. */
+const LONGEST_MS = 120_000
 const RATE_MAX = 1000
 
 /** By how much all times are shortened. @param {Scenario} scenario @param {Delays} delays */
@@ -32,8 +34,9 @@ function paceOf(scenario, delays) {
     return (isSource(one) ? (share * 1000) / rate : MESSAGES * (workMs + waitMs)) / instances
   })
   const delayTimes = delays.flat().map(({ ms }) => ms)
-  const wantedMs = delayTimes.length ? WANTED_WITH_DELAYS_MS : WANTED_MS
-  return hasTimers ? 1 : Math.ceil(Math.max(wantedMs, ...times, ...delayTimes) / wantedMs)
+  const totalMs = Math.max(1, ...times) + Math.max(0, ...delayTimes)
+  const wanted = Math.min(Math.ceil(totalMs / WANTED_MS), Math.floor(Math.min(...delayTimes) / DELAY_MIN_MS))
+  return hasTimers ? 1 : Math.max(wanted, Math.ceil(totalMs / LONGEST_MS))
 }
 
 /**
