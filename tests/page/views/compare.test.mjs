@@ -300,6 +300,45 @@ test('the table agrees with the cards, also after a reload', { timeout: 200_000 
   })
 })
 
+test(
+  'cards and table agree on what waits for a stopped reader, and on what it misses',
+  { timeout: 140_000 },
+  async (t) => {
+    const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'map' })
+    const [system, orders] = [services(page), [{ name: 'orders' }]]
+    const balance = () => rowsOf(page, '[data-balance]')
+    const readers = ['billing', 'stock']
+    await system.put({ name: 'shop', outputs: orders, count: 6, rate: 100, running: false, options: { partitions: 1 } })
+    for (const name of readers) {
+      await page.evaluate(
+        (groupId) =>
+          globalThis.tabmq.admin.setOffsets({ groupId, topic: 'orders', partitions: [{ partition: 0, offset: '0' }] }),
+        name,
+      )
+      await system.put({ name, inputs: orders, workMs: 0, options: { commitInterval: 3_600_000 } })
+    }
+    await system.start('shop')
+    await becomes(balance, [[6, 6, 0, 0, 0, 0, 0]])
+    for (const name of readers) await system.crash(name)
+    await system.start('shop')
+    await becomes(balance, [[12, 6, 0, 0, 6, 0, 0]])
+
+    await page.evaluate(() => void (location.hash = '#/play/orders'))
+    await page.fill('tabmq-play [name=message]', 'typed')
+    await page.keyboard.press('Enter')
+    await page.goBack()
+    await becomes(balance, [[13, 6, 0, 0, 7, 0, 0]])
+
+    await page.evaluate(() =>
+      globalThis.tabmq.admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '-1' }] }),
+    )
+    await becomes(balance, [[13, 6, 0, 7, 0, 0, 0]])
+    const lines = () =>
+      page.$$eval('.map-card [data-line].bad', (all) => all.map((one) => one.textContent.replace(/\s/g, '')))
+    await becomes(lines, ['missed7', 'missed7'])
+  },
+)
+
 test('a preset starts without the delayed messages of an earlier system', { timeout: 200_000 }, async (t) => {
   const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'map' })
   const handler = "send('deadlines', message.text, { delay: 600_000 })"

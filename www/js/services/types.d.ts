@@ -204,11 +204,11 @@ export interface Loss {
   service?: string
   place?: Place
   /**
-   * With a `service`, it is certain, and so is `unroutable`. Others are found by comparing the backlog with the messages that should
+   * `unroutable` is certain, and so is what a service reports. Others are found by comparing the backlog with the messages that should
    * wait, about three seconds later, and guessed from the queue's limits. That is only certain where nobody purges or moves
    * messages, as in a comparison. `removed` claims no cause.
    */
-  cause: 'discarded' | 'runaway' | 'unroutable' | 'expired' | 'overflowed' | 'removed'
+  cause: 'discarded' | 'runaway' | 'unroutable' | 'expired' | 'overflowed' | 'deleted' | 'removed'
   count: number
 }
 

@@ -54,7 +54,9 @@ export const topologyOf = (services, clientIds) => ({
     if (name === group && delayOf('kafka', name) && !hasDropped(name, group)) return 'completed'
     // An app's consumer in the same group has committed it.
     const isShared = app.store.model.groups.get(group)?.members.some(({ clientId }) => !clientIds.includes(clientId))
-    return isShared ? 'completed' : { place: { kind: 'topic', name }, cause: 'removed' }
+    if (isShared) return 'completed'
+    const reader = hasDropped(name, group) && services.find((one) => readsOf(one).includes(subscription))
+    return reader ? { service: reader.name, cause: 'deleted' } : { place: { kind: 'topic', name }, cause: 'removed' }
   },
   holderOf(output, delay) {
     const name = delayPlaceOf('kafka', output, delay)?.name

@@ -4,6 +4,7 @@ import { delayOf } from '../../services/delays.js'
 import { groupOf, isActive } from '../../services/model.js'
 import { endOf, lagIn, lagOf } from '../../state/lag.js'
 import { pastGroupsOf } from '../../state/memberships.js'
+import { kafkaServices } from '../../work/services.js'
 import { readersOf } from '../topics/facts.js'
 import { producers } from '../traffic/producers.js'
 import { addWaitingPlaces } from './delays.js'
@@ -191,13 +192,24 @@ export class KafkaSurvey {
       const markers = this.#markers.count(edge.from.name, { partition, from, to: end }, this.at)
       edge.backlog.count -= Math.min(lag, deleted + markers)
       // One deleted offset may be the marker that a finished reader has left.
-      if (deleted > 1) graph.lose(edge.to, { reason: 'deleted', count: deleted, isPartial: false })
+      if (deleted > 1 && !isInBalance(graph, edge))
+        graph.lose(edge.to, { reason: 'deleted', count: deleted, isPartial: false })
     }
     if (!edge.to.status)
       for (const { partition, end, lag } of known) edge.totals.set(String(partition), end - (lag ?? 0))
     this.silence ??= silence
   }
 }
+
+/**
+ * True if the balance counts what a reader has missed. The offsets would add what it has completed, but not committed.
+ * @param {Graph} graph
+ * @param {import('./types.js').Edge} edge
+ */
+const isInBalance = (graph, { from, to }) =>
+  to.status?.inputs.some(({ total }) => total) &&
+  !kafkaServices().counts().unchecked &&
+  producers().every(({ topic, clientId }) => topic !== from.name || clientId === FORM_ID || graph.ownerOf(clientId))
 
 /**
  * True if the groups of a client id are the inputs of one service. Several services that share an id show it by reading
