@@ -216,23 +216,34 @@ const sceneOf = (more) => Object({ queues: [], exchanges: [], bindings: [], cons
 const HOLDERS = {
   rabbitmq() {
     const waiting = { name: 'delay.60s.to.out', ready: 2, unacked: 0 }
-    const scene = sceneOf({ queues: [waiting, { name: 'out', ready: 0, unacked: 0 }] })
-    return { kind: 'queue', at: waiting.name, describe: () => queuesOf(scene), leave: () => (waiting.ready = 0) }
+    const out = { name: 'out', ready: 0, unacked: 0 }
+    const scene = sceneOf({ queues: [waiting, out] })
+    const leave = (isRemoved, left = 0) => {
+      if (!isRemoved) out.ready += waiting.ready - left
+      waiting.ready = left
+    }
+    return { kind: 'queue', at: waiting.name, describe: () => queuesOf(scene), leave }
   },
   activemq() {
     const scene = sceneOf({ jms: true, scheduled: 2 })
-    return { kind: 'queue', at: 'out', describe: () => queuesOf(scene), leave: () => (scene.scheduled = 0) }
+    const leave = (isRemoved) => {
+      scene.scheduled = 0
+      if (!isRemoved) scene.queues = [{ name: 'out', ready: 2, unacked: 0 }]
+    }
+    return { kind: 'queue', at: 'out', describe: () => queuesOf(scene), leave }
   },
   kafka(t) {
     const at = 'delay.60s.to.out'
     const log = { logStart: 0, logEnd: 2 }
     const committed = {}
     const model = { topics: new Map([[at, {}]]), groups: new Map([[at, { committed, members: [] }]]) }
-    app.store = Object({ model, sources: { partitions: () => [{ leader: 0, progress: [log] }] } })
+    const out = { highWatermark: 0 }
+    const partitions = (topic) => [{ leader: 0, progress: [topic === at ? log : out] }]
+    app.store = Object({ model, sources: { partitions } })
     globalThis.document = Object({ hidden: false })
     t.after(() => Reflect.deleteProperty(globalThis, 'document'))
-    const leave = (isRemoved) => (isRemoved ? (log.logStart = 2) : (committed[`${at}-0`] = 2))
-    return { kind: 'topic', at, describe: () => kafkaTopologyOf([], []), leave }
+    const leave = (isRemoved) => (isRemoved ? (log.logStart = 2) : (committed[`${at}-0`] = out.highWatermark = 2))
+    return { kind: 'topic', at, committed, describe: () => kafkaTopologyOf([], []), leave }
   },
 }
 
@@ -253,7 +264,33 @@ for (const [name, holderOf] of Object.entries(HOLDERS)) {
     leave(false)
     assert.equal(await after(4), 'completed 2')
   })
+
+  test(`on ${name}, a delayed message that is removed in its last second is not completed`, async (t) => {
+    const { kind, at, describe, leave } = holderOf(t)
+    const after = delayed(t, { kind, name: 'out' }, describe)
+    assert.equal(await after(59.5), 'waiting 2')
+    leave(true)
+    assert.equal(await after(4), name === 'kafka' ? `lost 2, 2 removed at ${at}` : 'unchecked 2')
+  })
 }
+
+test('a delayed message that has arrived does not stand for one that was purged', async (t) => {
+  const { kind, describe, leave } = HOLDERS.rabbitmq()
+  const after = delayed(t, { kind, name: 'out' }, describe)
+  await after(59.5)
+  leave(false, 1)
+  leave(true)
+  assert.equal(await after(4), 'completed 1 unchecked 1')
+})
+
+test('a later commit does not make the records of an emptied delay topic completed', async (t) => {
+  const { kind, at, committed, describe, leave } = HOLDERS.kafka(t)
+  const after = delayed(t, { kind, name: 'out' }, describe)
+  await after(59.5)
+  leave(true)
+  committed[`${at}-0`] = 3
+  assert.equal(await after(4), 'unchecked 2')
+})
 
 test('an overdue record is lost if its delay topic is emptied', async (t) => {
   const { kind, at, describe, leave } = HOLDERS.kafka(t)

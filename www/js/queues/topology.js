@@ -131,6 +131,15 @@ export function topologyOf(scene, instances, ownerOf) {
   /** @type {import('../services/types.js').Topology} */
   const topology = {
     holderOf: ({ kind, name }, delay) => DELAYED + JSON.stringify([kind, name, delay]),
+    arrivalOf(subscription, key = '') {
+      const holder = heldBy(scene, subscription)
+      const [name] = (holder && queuesAfter(holder.output, key)) ?? []
+      const { ready = 0, limits } = queues.get(name) ?? {}
+      const isLimited = typeof (limits?.message_ttl ?? limits?.max_length ?? limits?.max_length_bytes) === 'number'
+      return name && !isLimited && !scene.consumers.some(({ queue }) => queue === name)
+        ? { name, size: ready }
+        : undefined
+    },
     rejectsAt(subscription, { options, retry }) {
       const ack = 'ack' in options && options.ack
       const isRejected = ack === 'manual' || (ack === 'work' && (!scene.jms || retry.deadLetters))

@@ -26,6 +26,7 @@ import { isFromOutside, remember } from './messages.js'
  * @property {string[]} trail the subscriptions in which it has died since it was last rejected
  * @property {number} since
  * @property {number} due of a delayed result that no service reads: it is complete once it has arrived. Otherwise 0
+ * @property {number} unseen the looks at which it had left its waiting place, but had not arrived
  * @property {boolean} isDead it was moved to where no service reads it
  * @property {boolean} isInterrupted
  * @property {boolean} isRejected
@@ -52,6 +53,8 @@ export class Ledger {
   /** @type {Map<string, number>} */ #highestOfKey = new Map()
   /** @type {Map<string, Loss>} */ #losses = new Map()
   /** How many messages each subscription lacked at the last look. @type {Map<string, number>} */ #missing = new Map()
+  /** The last size of each place that gets delayed messages, and its growth that none has claimed. */
+  #arrivals = /** @type {Map<string, { size: number, spare: number }>} */ (new Map())
   /** The first completions since the last look, in their order. @type {{ message: Message, part: Part, key: string }[]} */
   #completions = []
   #looks = 0
@@ -261,6 +264,9 @@ export class Ledger {
     const hasArrived =
       part.due > 0 && message.parts.some((one) => one.route === part.route && !one.due && !one.origins.length)
     const end = hasArrived ? 'completed' : topology.endOf(part.subscription, part.routingKey, isEarly)
+    // A purge in a delay's last moments looks like its end, but nothing arrives.
+    if (end === 'completed' && !hasArrived && !this.#claim(topology.arrivalOf(part.subscription, part.routingKey)))
+      return void (message.isUnchecked ||= ++part.unseen > LOOKS_MIN)
     if (end === 'completed') return void (part.vanished = { fate: end, count })
     const { hasDied, ...where } = end
     const moves = hasDied ? topology.movesOf(part.subscription, part.routingKey) : { read: [], unread: [] }
@@ -272,6 +278,19 @@ export class Ledger {
       message.parts.splice(message.parts.indexOf(part), 1)
       message.isSent = message.parts.length > 0
     }
+  }
+
+  /**
+   * False if the place has not grown by one more message.
+   * @param {{ name: string, size: number }} [place]
+   */
+  #claim(place) {
+    if (!place) return true
+    const { name, size } = place
+    const last = this.#arrivals.get(name)
+    const spare = last && size >= last.size ? last.spare + size - last.size : size
+    remember(this.#arrivals, name, { size, spare: Math.max(0, spare - 1) }, KEYS_MAX)
+    return spare > 0
   }
 
   /**
@@ -363,6 +382,7 @@ export class Ledger {
       trail: [],
       since: this.#looks,
       due: 0,
+      unseen: 0,
       isDead: false,
       isInterrupted: false,
       isRejected: false,

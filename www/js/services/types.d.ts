@@ -453,6 +453,8 @@ export interface Topology {
   ): 'completed' | (Omit<Loss, 'count'> & { hasDied?: boolean })
   /** The subscription that holds a delayed message until it is due. */
   holderOf(output: Place, delay: number): string
+  /** A place whose size grows when a holder's message arrives. Nothing if there is none. */
+  arrivalOf(subscription: string, routingKey?: string): { name: string; size: number } | undefined
   /** Where the broker moves a message that dies in it. Null if only the broker can tell. */
   movesOf(subscription: string, routingKey: string | undefined): Moves | null
   /** Where a message dies that this service gives up; null if the service acknowledges it. */

@@ -2,6 +2,7 @@
 import { app } from '../app.js'
 import { delayOf, delayPlaceOf } from '../services/delays.js'
 import { groupOf, readersAmong } from '../services/model.js'
+import { endOf } from '../state/lag.js'
 
 /** @typedef {import('../services/types.js').Service} Service */
 
@@ -61,6 +62,12 @@ export const topologyOf = (services, clientIds) => ({
   holderOf(output, delay) {
     const name = delayPlaceOf('kafka', output, delay)?.name
     return `${name} ${name}`
+  },
+  arrivalOf(subscription) {
+    const [topic, group] = partsOf(subscription)
+    const name = topic === group && delayOf('kafka', topic)?.output.name
+    if (!name) return undefined
+    return { name, size: app.store.sources.partitions(name).reduce((sum, one) => sum + endOf(one), 0) }
   },
   movesOf: () => ({ read: [], unread: [] }),
   rejectsAt: () => null,
