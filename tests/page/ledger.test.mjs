@@ -216,23 +216,34 @@ const sceneOf = (more) => Object({ queues: [], exchanges: [], bindings: [], cons
 const HOLDERS = {
   rabbitmq() {
     const waiting = { name: 'delay.60s.to.out', ready: 2, unacked: 0 }
-    const scene = sceneOf({ queues: [waiting, { name: 'out', ready: 0, unacked: 0 }] })
-    return { kind: 'queue', at: waiting.name, describe: () => queuesOf(scene), leave: () => (waiting.ready = 0) }
+    const out = { name: 'out', ready: 0, unacked: 0 }
+    const scene = sceneOf({ queues: [waiting, out] })
+    const leave = (isRemoved, left = 0) => {
+      if (!isRemoved) out.ready += waiting.ready - left
+      waiting.ready = left
+    }
+    return { kind: 'queue', at: waiting.name, describe: () => queuesOf(scene), leave }
   },
   activemq() {
     const scene = sceneOf({ jms: true, scheduled: 2 })
-    return { kind: 'queue', at: 'out', describe: () => queuesOf(scene), leave: () => (scene.scheduled = 0) }
+    const leave = (isRemoved) => {
+      scene.scheduled = 0
+      if (!isRemoved) scene.queues = [{ name: 'out', ready: 2, unacked: 0 }]
+    }
+    return { kind: 'queue', at: 'out', describe: () => queuesOf(scene), leave }
   },
   kafka(t) {
     const at = 'delay.60s.to.out'
     const log = { logStart: 0, logEnd: 2 }
     const committed = {}
     const model = { topics: new Map([[at, {}]]), groups: new Map([[at, { committed, members: [] }]]) }
-    app.store = Object({ model, sources: { partitions: () => [{ leader: 0, progress: [log] }] } })
+    const out = { highWatermark: 0 }
+    const partitions = (topic) => [{ leader: 0, progress: [topic === at ? log : out] }]
+    app.store = Object({ model, sources: { partitions } })
     globalThis.document = Object({ hidden: false })
     t.after(() => Reflect.deleteProperty(globalThis, 'document'))
-    const leave = (isRemoved) => (isRemoved ? (log.logStart = 2) : (committed[`${at}-0`] = 2))
-    return { kind: 'topic', at, describe: () => kafkaTopologyOf([], []), leave }
+    const leave = (isRemoved) => (isRemoved ? (log.logStart = 2) : (committed[`${at}-0`] = out.highWatermark = 2))
+    return { kind: 'topic', at, committed, describe: () => kafkaTopologyOf([], []), leave }
   },
 }
 
@@ -253,7 +264,33 @@ for (const [name, holderOf] of Object.entries(HOLDERS)) {
     leave(false)
     assert.equal(await after(4), 'completed 2')
   })
+
+  test(`on ${name}, a delayed message that is removed in its last second is not completed`, async (t) => {
+    const { kind, at, describe, leave } = holderOf(t)
+    const after = delayed(t, { kind, name: 'out' }, describe)
+    assert.equal(await after(59.5), 'waiting 2')
+    leave(true)
+    assert.equal(await after(4), name === 'kafka' ? `lost 2, 2 removed at ${at}` : 'unchecked 2')
+  })
 }
+
+test('a delayed message that has arrived does not stand for one that was purged', async (t) => {
+  const { kind, describe, leave } = HOLDERS.rabbitmq()
+  const after = delayed(t, { kind, name: 'out' }, describe)
+  await after(59.5)
+  leave(false, 1)
+  leave(true)
+  assert.equal(await after(4), 'completed 1 unchecked 1')
+})
+
+test('a later commit does not make the records of an emptied delay topic completed', async (t) => {
+  const { kind, at, committed, describe, leave } = HOLDERS.kafka(t)
+  const after = delayed(t, { kind, name: 'out' }, describe)
+  await after(59.5)
+  leave(true)
+  committed[`${at}-0`] = 3
+  assert.equal(await after(4), 'unchecked 2')
+})
 
 test('an overdue record is lost if its delay topic is emptied', async (t) => {
   const { kind, at, describe, leave } = HOLDERS.kafka(t)
@@ -283,8 +320,21 @@ test('a delay that only the trial has seen changes the pace', () => {
   const { scenario } = read({ brokers: 1, services })
   const seen = [[], [{ output: 'out', ms: 600_000 }]]
   assert.equal(planOf(scenario, [], [[], []]).pace, 1)
-  assert.equal(planOf(scenario, [], withNewDelays([[], []], seen) ?? []).pace, 20)
+  assert.equal(planOf(scenario, [], withNewDelays([[], []], seen) ?? []).pace, 61)
   assert.equal(withNewDelays(seen, structuredClone(seen)), null)
+})
+
+test('a comparison shortens no delay below five seconds, unless it would never end', () => {
+  const pace = (rate, ...delays) => {
+    const services = [
+      { name: 'shop', outputs: [{ name: 'in' }], rate },
+      { name: 'timer', inputs: [{ name: 'in' }], outputs: [{ name: 'out' }], workMs: 0 },
+    ]
+    const { scenario } = read({ brokers: 1, services })
+    return planOf(scenario, [], [[], delays.map((ms) => ({ output: 'out', ms }))]).pace
+  }
+  assert.deepEqual([pace(1), pace(1, 5000), pace(1, 1000, 4000), pace(1, 30_000)], [10, 1, 1, 6])
+  assert.deepEqual([pace(0.1, 5000), pace(100, 1000, 600_000)], [9, 6])
 })
 
 test('a comparison keeps a waiting queue that a service sends to', () => {

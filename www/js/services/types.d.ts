@@ -204,11 +204,11 @@ export interface Loss {
   service?: string
   place?: Place
   /**
-   * With a `service`, it is certain, and so is `unroutable`. Others are found by comparing the backlog with the messages that should
+   * `unroutable` is certain, and so is what a service reports. Others are found by comparing the backlog with the messages that should
    * wait, about three seconds later, and guessed from the queue's limits. That is only certain where nobody purges or moves
    * messages, as in a comparison. `removed` claims no cause.
    */
-  cause: 'discarded' | 'runaway' | 'unroutable' | 'expired' | 'overflowed' | 'removed'
+  cause: 'discarded' | 'runaway' | 'unroutable' | 'expired' | 'overflowed' | 'deleted' | 'removed'
   count: number
 }
 
@@ -458,6 +458,8 @@ export interface Topology {
   ): 'completed' | (Omit<Loss, 'count'> & { hasDied?: boolean })
   /** The subscription that holds a delayed message until it is due. */
   holderOf(output: Place, delay: number): string
+  /** A place whose size grows when a holder's message arrives. Nothing if there is none. */
+  arrivalOf(subscription: string, routingKey?: string): { name: string; size: number } | undefined
   /** Where the broker moves a message that dies in it. Null if only the broker can tell. */
   movesOf(subscription: string, routingKey: string | undefined): Moves | null
   /** Where a message dies that this service gives up; null if the service acknowledges it. */

@@ -2,6 +2,7 @@
 import { app } from '../app.js'
 import { delayOf, delayPlaceOf } from '../services/delays.js'
 import { groupOf, readersAmong } from '../services/model.js'
+import { endOf } from '../state/lag.js'
 
 /** @typedef {import('../services/types.js').Service} Service */
 
@@ -54,11 +55,19 @@ export const topologyOf = (services, clientIds) => ({
     if (name === group && delayOf('kafka', name) && !hasDropped(name, group)) return 'completed'
     // An app's consumer in the same group has committed it.
     const isShared = app.store.model.groups.get(group)?.members.some(({ clientId }) => !clientIds.includes(clientId))
-    return isShared ? 'completed' : { place: { kind: 'topic', name }, cause: 'removed' }
+    if (isShared) return 'completed'
+    const reader = hasDropped(name, group) && services.find((one) => readsOf(one).includes(subscription))
+    return reader ? { service: reader.name, cause: 'deleted' } : { place: { kind: 'topic', name }, cause: 'removed' }
   },
   holderOf(output, delay) {
     const name = delayPlaceOf('kafka', output, delay)?.name
     return `${name} ${name}`
+  },
+  arrivalOf(subscription) {
+    const [topic, group] = partsOf(subscription)
+    const name = topic === group && delayOf('kafka', topic)?.output.name
+    if (!name) return undefined
+    return { name, size: app.store.sources.partitions(name).reduce((sum, one) => sum + endOf(one), 0) }
   },
   movesOf: () => ({ read: [], unread: [] }),
   rejectsAt: () => null,
