@@ -68,7 +68,7 @@ export default {
   'map.say.lost.expired': 'The time to live ran out at {place}.',
   'map.say.lost.overflowed': 'The queue was full at {place}.',
   'map.say.lost.discarded': 'No dead letter was kept at {place}.',
-  'map.say.lost.deleted': 'Records were deleted before {place} had committed them.',
+  'map.say.lost.deleted': 'Records were deleted before {place} had finished them.',
   'map.say.sameId': 'The client id {service} does not tell which service sends. Give each service its own client id.',
   'map.say.slow': '{service} is the bottleneck: messages from {place} wait for it.',
   'map.say.unread': 'Messages pile up in {place}, which has no consumer.',

@@ -1,12 +1,11 @@
 // The messages that the user has sent from Play, and which of this page's consumers have received them.
 import { Partitioners } from '../../../sdk/index.js'
 import { app, atRewind } from '../../app.js'
-import { readersAmong } from '../../services/model.js'
 import { labelOf } from '../../source/receipts.js'
 import { onDelivery } from '../../work/members.js'
 import { kafkaServices } from '../../work/services.js'
 import { REQUEST_TIMEOUT_MS } from '../../work/specs.js'
-import { newTraceparent, passesOn } from '../messages/new-trace.js'
+import { needsTrace, newTraceparent } from '../messages/new-trace.js'
 
 /**
  * @typedef {import('../../work/members.js').Entry} Member
@@ -76,19 +75,10 @@ export function cancel() {
 }
 
 /**
- * The balance can follow a message only by its header, and should count one that waits for a stopped service.
- * @param {string} topic
- */
-function needsTrace(topic) {
-  const services = kafkaServices().list()
-  return passesOn(services) || readersAmong(services, { kind: 'topic', name: topic }).some(({ running }) => !running)
-}
-
-/**
  * Resolves with null if the acknowledgement names no offset, as for a batch that was sent twice.
  * @param {string} topic @param {string} key none if empty @param {string} value @param {boolean} isTraced
  */
-export async function send(topic, key, value, isTraced = needsTrace(topic)) {
+export async function send(topic, key, value, isTraced = needsTrace(kafkaServices().list())) {
   /** @type {typeof last} */
   const sending = { at: performance.now(), topic, label: labelOf(value), hasFailed: false }
   last = sending

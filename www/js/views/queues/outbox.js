@@ -4,7 +4,7 @@ import { explain, t } from '../../i18n/index.js'
 import { during } from '../../kit/toasts.js'
 import { queueServices } from '../../queues/clients.js'
 import { server } from '../../queues/server.js'
-import { newTraceparent, passesOn } from '../messages/new-trace.js'
+import { needsTrace, newTraceparent } from '../messages/new-trace.js'
 
 const UNSENT_MAX = 20
 
@@ -59,7 +59,7 @@ export class Outbox {
 
   /** @param {import('../../queues/types.js').Message} message */
   #traced(message) {
-    if (!passesOn(queueServices(this.#stage.broker, this.#stage.vhost).list())) return message
+    if (!needsTrace(queueServices(this.#stage.broker, this.#stage.vhost).list())) return message
     const traceparent = newTraceparent()
     return 'to' in message
       ? { ...message, properties: { traceparent, ...message.properties } }
