@@ -67,7 +67,7 @@ export default {
   'map.say.lost.expired': '{place}에서 TTL이 지났습니다.',
   'map.say.lost.overflowed': '{place}에서 큐가 가득 찼습니다.',
   'map.say.lost.discarded': '{place}에서 데드 레터를 남기지 않았습니다.',
-  'map.say.lost.deleted': '{place} 서비스가 커밋하기 전에 레코드가 삭제되었습니다.',
+  'map.say.lost.deleted': '{place} 서비스가 처리를 마치기 전에 레코드가 삭제되었습니다.',
   'map.say.sameId':
     '클라이언트 ID {service}만으로는 어느 서비스가 보내는지 알 수 없습니다. 서비스마다 다른 클라이언트 ID를 쓰세요.',
   'map.say.slow': '{service} 서비스가 병목입니다. {place}의 메시지가 밀려 있습니다.',
