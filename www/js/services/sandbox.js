@@ -115,7 +115,8 @@ function serve(scope, handle, max) {
   /** @type {(given: unknown, output: string, used: Delays) => number | undefined} */
   function delayOf(given, output, used) {
     if (given === undefined || given === null || given === 0) return undefined
-    if (typeof given !== 'number' || !(given > 0 && given <= max.delay)) throw new Refusal('delay')
+    if (typeof given !== 'number' || !(given > 0 && given <= max.delay))
+      throw new Refusal('delay', typeof given === 'number' ? String(given) : jsonOf(given))
     const ms = Math.ceil(given)
     if (used.some((one) => one.output === output && one.ms === ms)) return ms
     if (used.length >= max.delays) throw new Refusal('delays')

@@ -41,7 +41,7 @@ export default {
   'handler.start.join': 'Join two inputs',
   'handler.start.once': 'Ignore duplicates',
   'handler.hint':
-    'Your lines run for each message, without a function around them. message has text, json, key, routingKey, headers, timestamp, attempt, sendId (of this message) and id (of the first in its chain). input is where it came from, and delay is in ms. state is the service’s database. To fail the attempt, throw.',
+    'Your lines run for each message, without a function around them. message has text, json, key, routingKey, headers, timestamp, attempt, sendId (of this message) and id (of the first in its chain). input is where it came from, and delay is in ms, with up to 10 different values. state is the service’s database. To fail the attempt, throw.',
   'handler.consent': 'This handler came with a link or a file. It would have access to this site’s data.',
   'handler.trust': 'I trust this handler. Run it.',
   'handler.error.output': 'The service has no output “{name}”.',
@@ -52,7 +52,7 @@ export default {
   'handler.error.late': 'A handler can’t wait: it must send before it returns, without timers or promises.',
   'handler.error.options':
     'The third argument of send must be an object whose key and routingKey are texts or numbers.',
-  'handler.error.delay': 'A delay must be a number of milliseconds from 0 to {max}.',
+  'handler.error.delay': 'A delay must be a number of milliseconds from 0 to {max}, not {name}.',
   'handler.error.delays':
     'A handler can use {max} different delays, counted over all outputs, because each needs its own queue or topic. Round them to a few values.',
   'handler.error.headers':

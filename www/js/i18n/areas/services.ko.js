@@ -40,7 +40,7 @@ export default {
   'handler.start.join': '두 입력 조인',
   'handler.start.once': '중복 무시',
   'handler.hint':
-    '쓴 코드는 메시지마다 실행되므로 함수로 감싸지 마세요. message에는 text, json, key, routingKey, headers, timestamp, attempt, sendId(이 메시지의 ID), id(최초 메시지의 ID)가 있습니다. input은 메시지가 온 곳이고 delay의 단위는 ms입니다. state는 서비스의 데이터베이스입니다. 예외를 던지면 시도가 실패합니다.',
+    '작성한 코드는 메시지마다 실행되므로 함수로 감싸지 마세요. message에는 text, json, key, routingKey, headers, timestamp, attempt, sendId(이 메시지의 ID), id(최초 메시지의 ID)가 있습니다. input은 메시지가 온 곳이고 delay의 단위는 ms이며 10가지 값까지 쓸 수 있습니다. state는 서비스의 데이터베이스입니다. 예외를 던지면 시도가 실패합니다.',
   'handler.consent': '링크나 파일에 들어 있던 핸들러입니다. 실행하면 이 사이트의 데이터에 접근할 수 있습니다.',
   'handler.trust': '이 핸들러를 믿고 실행합니다',
   'handler.error.output': '서비스에 “{name}” 출력이 없습니다.',
@@ -50,7 +50,7 @@ export default {
   'handler.error.async': '프로미스를 반환했지만 핸들러는 기다릴 수 없습니다.',
   'handler.error.late': '핸들러는 기다릴 수 없습니다. 타이머나 프로미스 없이, 반환하기 전에 보내야 합니다.',
   'handler.error.options': 'send의 세 번째 인수는 key와 routingKey가 텍스트나 숫자인 객체여야 합니다.',
-  'handler.error.delay': 'delay는 0부터 {max}까지의 숫자(밀리초)여야 합니다.',
+  'handler.error.delay': 'delay는 0부터 {max}까지의 숫자(밀리초)여야 합니다. 받은 값: {name}',
   'handler.error.delays':
     '지연 시간마다 큐나 토픽이 따로 필요하므로, 핸들러는 모든 출력을 합쳐 지연 시간을 {max}가지까지 쓸 수 있습니다. 몇 가지 값으로 반올림하세요.',
   'handler.error.headers':
