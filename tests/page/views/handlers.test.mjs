@@ -128,6 +128,28 @@ test('what a handler gets wrong fails its attempt', { timeout: 120_000 }, async 
   }
   assert.equal((await system.status('odd')).outputs[0].total, 0)
 
+  await t.test(
+    'so does a send that ActiveMQ’s client would change, or whose waiting place can have no name',
+    async () => {
+      const active = services(page, 'activemq')
+      const long = 'x'.repeat(201)
+      const [inputs, outputs] = [['in'], ['out', long]].map((names) => names.map((name) => ({ kind: 'queue', name })))
+      for (const [at, [handler, expected]] of [
+        ["send('out', 'x', { headers: { 'app:user': 'ann' } })", /can’t carry {"app:user":"ann"}/],
+        [String.raw`send('out', 'x', { headers: { path: 'C:\\new' } })`, /can’t carry {"path"/],
+        [String.raw`send('out', 'x', { key: 'a\0b' })`, /can’t carry "a.u0000b"/],
+        [`send('${long}', 'x', { delay: 1 })`, /at most 200 bytes/],
+      ].entries()) {
+        await active.put({ name: 'odd', inputs, outputs, handler, workMs: 0, retry: { retries: 0 } })
+        await active.allow('odd')
+        await active.put({ name: 'source', outputs: inputs, count: 1 })
+        await becomes(async () => (await active.status('odd')).counts.deadLettered, at + 1)
+        assert.match((await active.status('odd')).handlerError.message, expected)
+      }
+      await active.remove('odd')
+    },
+  )
+
   await t.test('so does a result that Kafka refuses from a service without one, and its batch goes on', async () => {
     const [mixed, text] = [[{ name: 'mixed' }], `{tea|${'x'.repeat(2000)}|cake}`]
     await system.put({ name: 'mixer', outputs: mixed, text, count: 6, rate: 500, options: { partitions: 1 } })
@@ -266,18 +288,26 @@ test('a handler that ignores duplicates loses no results in a crash or a reload'
   for (const name of ['once', 'reader']) await system.allow(name)
   const keysOf = async (name) => (await system.stateOf(name)).rows.length
 
-  for (const [round, isReloaded] of [false, true].entries()) {
-    await system.put({ name: 'source', outputs: inputs, text: `${round}.{n}`, count: 30, rate: 2000 })
+  const rounds = [
+    { count: 30, isReloaded: false },
+    { count: 30, isReloaded: true },
+    { count: 1, isReloaded: false },
+  ]
+  for (const [round, { count, isReloaded }] of rounds.entries()) {
+    await system.put({ name: 'source', outputs: inputs, text: `${round}.{n}`, count, rate: 2000 })
     await becomes(async () => (await system.status('source')).isFinished, true)
     await page.evaluate(() => globalThis.tabmq.cluster.stop(3))
     await system.start('once')
-    await until('the handler has run ahead', async () => (await keysOf('once')) > 30 * round + 1)
+    await until('the handler has run ahead', async () => (await keysOf('once')) >= 30 * round + Math.min(2, count))
     await system.crash('once')
     assert.equal(await keysOf('reader'), 30 * round)
     if (isReloaded) await page.reload().then(() => ready(page))
     else await page.evaluate(() => globalThis.tabmq.cluster.start(3))
-    await system.start('once')
-    await becomes(() => keysOf('reader'), 30 * (round + 1))
+    const once = { ...(await system.get('once')), running: true }
+    await system.put({ ...once, outputs: [{ name: 'renamed' }] })
+    await until('it misses its output', async () => /“out” is not stored/.test((await system.status('once')).failure))
+    await system.put(once)
+    await becomes(() => keysOf('reader'), 30 * round + count)
     await system.stop('once')
   }
   assert.doesNotMatch(await page.evaluate(() => localStorage['tabmq.clients/playground/kafka']), /"outbox"/)

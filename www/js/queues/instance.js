@@ -4,7 +4,7 @@ import { explain, t } from '../i18n/index.js'
 import { toast } from '../kit/toasts.js'
 import { LIMITS } from '../services/checks.js'
 import { noteHandled } from '../services/handled.js'
-import { sendIdOf, stampOf } from '../services/messages.js'
+import { sendIdOf, sentAtOf, stampOf } from '../services/messages.js'
 import { deadLettersOf, isActive, isSource, retryQueueOf } from '../services/model.js'
 import { Runner, newSeries } from '../services/runner.js'
 import { warnOnce } from '../state/warnings.js'
@@ -189,7 +189,7 @@ export class QueueInstance extends Sender {
   #take(message, subscription) {
     if (this.held.length === HELD_MAX) return this.fail(t('build.holdsTooMany', { name: this.name, max: HELD_MAX }))
     const delivery = { ...deliveryOf(message), subscription }
-    message.timestamp = Number(message.headers.tabmq_sent_at) || message.timestamp || Date.now()
+    message.timestamp = sentAtOf(message.headers) || message.timestamp || Date.now()
     this.#received.set(delivery, message)
     this.held.push(delivery)
     if (this.deliveries.push(delivery) > LOG_MAX) this.deliveries.shift()

@@ -107,18 +107,26 @@ export class Handler {
     const { Sandbox } = await import('./sandbox.js')
     if (!this.#text || this.needsConsent || this.#failed?.error.kind === 'syntax') return
     const knownAt = calls.findIndex((call) => this.outbox.get(call))
-    if (knownAt === 0) return void decisions.push(this.outbox.get(calls[0]) ?? [])
+    if (knownAt === 0) return void decisions.push(this.#resend(calls[0]))
     if (knownAt > 0) calls = calls.slice(0, knownAt)
-    const isAhead = calls.length > 1
     const sandbox = (this.#sandbox ??= new Sandbox(this.#text, [...this.state], (error) => this.fail(error)))
     // A later call of the same turn may have set a key again.
     const forgotten = this.#forgotten.splice(0).filter((key) => !this.state.has(key))
     await sandbox.ask({ calls, forgotten, delays: this.delays }, (answer) => {
       const call = calls.at(decisions.length)
-      if (call && isAhead && answer.changes.length && !answer.error) this.outbox.add(call, answer.sends)
+      if (call?.isAhead && answer.changes.length && !answer.error) this.outbox.add(call, answer.sends)
       decisions.push(this.#take(call, answer))
     })
     if (sandbox.isEnded && sandbox === this.#sandbox) this.#restart()
+  }
+
+  /** @type {(call: Call) => Decision} */
+  #resend(call) {
+    const sends = this.outbox.get(call) ?? []
+    const name = sends.find(({ output }) => !call.outputs.includes(output))?.output
+    if (name === undefined) return sends
+    this.fail({ kind: 'refused', message: t('handler.error.unstored', { name }), line: null })
+    return 'held'
   }
 
   /** @type {(call: Call | undefined, answer: import('./sandbox.js').Answer) => Decision} */

@@ -13,9 +13,10 @@ const TRACEPARENT = /^00-([\da-f]{32})-[\da-f]{16}-[\da-f]{2}$/
 /** The headers of tabmq, and those of a broker's own. */
 const RESERVED = {
   kafka: /^(traceparent$|tabmq_)/,
-  rabbitmq: /^((traceparent|B?CC|x-death|x-(delivery|acquired)-count)$|tabmq_|x-tabmq-|x-(first|last)-death-)/,
+  rabbitmq:
+    /^((traceparent|__proto__|B?CC|x-death|x-(delivery|acquired)-count)$|tabmq_|x-tabmq-|x-(first|last)-death-)/,
   activemq: new RegExp(
-    '^((traceparent|ack|amq-msg-type|browser|content-length|(original-)?destination|expires|message-id|persistent|priority|' +
+    '^((traceparent|__proto__|ack|amq-msg-type|browser|content-length|(original-)?destination|expires|message-id|persistent|priority|' +
       'receipt|redelivered|reply-to|scheduledJobId|subscription|timestamp|transaction|transformation)$|tabmq_|x-tabmq-|JMS|AMQ_)',
   ),
 }
@@ -108,6 +109,9 @@ export function sendIdsOf({ sendId, input, service }, sends) {
     return sendIdAfter(sendId, [input, service, output, counts.get(output)])
   })
 }
+
+/** The time of a message's first sending, if it has waited since; otherwise 0. @param {{ tabmq_sent_at?: unknown }} [headers] */
+export const sentAtOf = (headers) => new Date(Number(String(headers?.tabmq_sent_at))).getTime() || 0
 
 /** Matches the headers that a handler neither gets nor sets. @param {import('./types.js').Broker} broker */
 export const reservedOn = (broker) => RESERVED[broker]

@@ -1,11 +1,16 @@
 // What a handler has sent while it ran ahead of the broker, until it is stored. The state already has its effects, so a
 // second run after a crash could send nothing, as in a join. A message that comes again gets these sends instead.
 /** @import { Call, Send } from './types.js' */
-import { LIMITS } from './checks.js'
 import { remember } from './messages.js'
 
 /** Messages that never come again, as after a purge, make room for later ones. */
 const MESSAGES_MAX = 1000
+
+/** @param {Send} send */
+const isSend = ({ output, value, key = '', routingKey = '', delay = 0, headers = {} }) =>
+  [output, value, key, routingKey, ...Object.values(headers)].every((one) => typeof one === 'string') &&
+  Number.isInteger(delay) &&
+  delay >= 0
 
 export class Outbox {
   /** By the origin of the message that has caused them. @type {Map<string, Send[]>} */ #sends = new Map()
@@ -14,21 +19,13 @@ export class Outbox {
     return this.#sends.size
   }
 
-  /** What to save: the latest that fit. */
+  /** What to save. */
   get rows() {
-    let room = 2 * LIMITS.stateChars
-    const rows = [...this.#sends].map(([origin, sends]) => ({ origin, sends }))
-    return rows.toReversed().filter((row) => {
-      const chars = JSON.stringify(row).length
-      if (chars > room) return false
-      room -= chars
-      return true
-    })
+    return [...this.#sends].map(([origin, sends]) => ({ origin, sends }))
   }
 
   /** @param {Record<string, unknown>} row one of `rows` */
   restore({ origin, sends }) {
-    const isSend = (/** @type {Partial<Send>} */ one) => typeof one.output === 'string' && typeof one.value === 'string'
     if (typeof origin !== 'string' || !Array.isArray(sends) || !sends.every(isSend)) throw new TypeError()
     this.add({ origin }, sends)
   }

@@ -275,6 +275,7 @@ export class Runner {
       const calls = messages.map((message) => ({
         ...this.#callOf(message, retry ?? attemptOf(message)),
         origin: retry ? '' : message.origin,
+        isAhead: this.#mayRunAhead,
       }))
       const decisions = (await this.#adapter.decide(calls)).filter((one) => one !== 'held')
       if (decisions.length)
@@ -484,7 +485,7 @@ export class Runner {
 }
 
 /** @param {Incoming} message */
-const attemptOf = ({ headers }) => Math.max(1, Number(headers?.tabmq_attempt) || 1)
+const attemptOf = ({ headers }) => Math.max(1, Number.parseInt(headers?.tabmq_attempt ?? '') || 1)
 
 /** @param {Incoming} message */
 const keyOf = ({ key }) => asText(key).slice(0, KEY_CHARS)

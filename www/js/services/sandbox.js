@@ -17,7 +17,7 @@ await addTexts('services')
  * @typedef {import('./types.js').Status['delays']} Delays
  * @typedef {{ key?: string | null, routingKey?: string | null, delay?: unknown, headers?: unknown }} Options of `send`
  * @typedef {{ kind: 'thrown' | 'output' | 'key' | 'state' | 'async' | 'sends' | 'late' | 'options' | 'json' | 'body' | 'delay' |
- *   'delays' | 'headers' | 'headersSize' | 'reserved', detail: string, stack: string }} Fault
+ *   'delays' | 'delayed' | 'stomp' | 'headers' | 'headersSize' | 'reserved', detail: string, stack: string }} Fault
  */
 
 /** A call may take so many ticks of so many ms. Counting ticks keeps a busy or sleeping page from blaming the handler. */
@@ -33,6 +33,8 @@ const MAX = {
   body: LIMITS.bodyBytes,
   delay: LIMITS.delayMs,
   delays: LIMITS.delays,
+  /** Of an output's name, which becomes a part of its waiting place's. */
+  delayed: 200,
   headers: LIMITS.headerBytes,
   headerCount: LIMITS.headers,
   headersSize: LIMITS.sentHeadersBytes,
@@ -117,6 +119,7 @@ function serve(scope, handle, max) {
     if (given === undefined || given === null || given === 0) return undefined
     if (typeof given !== 'number' || !(given > 0 && given <= max.delay))
       throw new Refusal('delay', typeof given === 'number' ? String(given) : jsonOf(given))
+    if (bytesOf(output) > max.delayed) throw new Refusal('delayed')
     const ms = Math.ceil(given)
     if (used.some((one) => one.output === output && one.ms === ms)) return ms
     if (used.length >= max.delays) throw new Refusal('delays')
@@ -138,6 +141,14 @@ function serve(scope, handle, max) {
     if (entries.length > max.headerCount || bytesOf(entries.flat().join('')) > max.headersSize)
       throw new Refusal('headersSize')
     return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]))
+  }
+
+  /** stompjs would change these, or end its frame at them. @type {(key?: string, headers?: Record<string, string>) => void} */
+  function checkForStomp(key = '', headers = {}) {
+    if (key.includes('\0')) throw new Refusal('stomp', JSON.stringify(key))
+    for (const [name, value] of Object.entries(headers))
+      if (/[\s:\\]/.test(name) || /\\[cnr]|^\s|\s$/.test(value))
+        throw new Refusal('stomp', JSON.stringify({ [name]: value }))
   }
 
   /** @type {(call: Call, question: Question, answer: Reply) => void} */
@@ -166,6 +177,7 @@ function serve(scope, handle, max) {
       const unknown = Object.keys(own).filter((name) => !['key', 'routingKey', 'delay', 'headers'].includes(name))
       if (unknown.length) answer.unknown ??= faultOf(new Refusal('options', unknown.join(', ')))
       const headers = headersOf(own.headers, reserved)
+      if (call.broker === 'activemq') checkForStomp(key, headers)
       const delay = delayOf(own.delay, output, delays)
       if (answer.sends.push({ output, value, key, routingKey, delay, headers }) > max.sends) throw new Refusal('sends')
     }

@@ -393,6 +393,8 @@ export interface Call {
   outputs: string[]
   /** As in `Incoming`, but not in a retry. */
   origin?: string
+  /** What it sends is kept until it is stored (outbox.js). */
+  isAhead?: boolean
   traceparent: string
   id: string
   key: string

@@ -44,6 +44,6 @@ export class SavedWaiting {
  */
 function checked({ vhost, id, route, subscription, routingKey, count, due }) {
   const isNamed = typeof id === 'string' && typeof route === 'string' && typeof subscription === 'string'
-  if (!isNamed || typeof count !== 'number' || !(count >= 1)) throw new TypeError()
+  if (!isNamed || typeof count !== 'number' || !Number.isInteger(count) || count < 1) throw new TypeError()
   return { vhost, id, route, subscription, routingKey: routingKey?.toString(), count, due: Number(due) || 0 }
 }

@@ -1,6 +1,6 @@
 // An instance of a service on Kafka, in its worker: the runner with a real consumer and a real producer.
 import { Partitioners } from '../../sdk/index.js'
-import { stampOf } from '../services/messages.js'
+import { sentAtOf, stampOf } from '../services/messages.js'
 import { deadLettersOf, groupOf, isSource } from '../services/model.js'
 import { Runner } from '../services/runner.js'
 import { deliveries, withReceipts } from '../source/receipts.js'
@@ -235,7 +235,7 @@ export class KafkaAdapter {
         value,
         headers: stampOf(headers),
         allHeaders: headers ?? {},
-        timestamp: Number(String(headers?.tabmq_sent_at)) || Number(timestamp),
+        timestamp: sentAtOf(headers) || Number(timestamp),
         origin: `${topic} ${partition} ${offset} ${timestamp}`,
         ack,
         giveUp,

@@ -55,6 +55,11 @@ export default {
   'handler.error.delay': 'A delay must be a number of milliseconds from 0 to {max}, not {name}.',
   'handler.error.delays':
     'A handler can use {max} different delays, counted over all outputs, because each needs its own queue or topic. Round them to a few values.',
+  'handler.error.delayed': 'For a delay, the output’s name can have at most {max} bytes.',
+  'handler.error.unstored':
+    'What it has sent to “{name}” is not stored yet. Add that output again, or empty its state.',
+  'handler.error.stomp':
+    'The STOMP client can’t carry {name}. Avoid NUL, backslashes, spaces at the ends, and colons or spaces in a header’s name.',
   'handler.error.headers':
     'headers must be an object with texts, numbers or booleans, without NUL characters. A name has 1 to {max} bytes.',
   'handler.error.headersSize': 'A message can have at most {headers} headers, with {max} bytes in all.',
