@@ -5,6 +5,7 @@ export default {
   'map.cut': 'This is a part of the map: {shown} of {count} cards. The filter finds the rest.',
   'map.others': 'Not on the map',
   'map.spare': 'No known clients or routes',
+  'map.spareMore': 'The filter finds {count} more.',
   'map.elsewhere': 'These services run in another tab.',
   'map.runHere': 'Run them here',
   'map.unnamed': 'Unnamed',

@@ -5,6 +5,7 @@ export default {
   'map.cut': '지도의 일부입니다(카드 {count}개 중 {shown}개). 나머지는 이름으로 찾으세요.',
   'map.others': '지도에 없는 항목',
   'map.spare': '알려진 클라이언트나 경로 없음',
+  'map.spareMore': '나머지 {count}개는 이름으로 찾으세요.',
   'map.elsewhere': '이 서비스들은 다른 탭에서 실행 중입니다.',
   'map.runHere': '여기서 실행',
   'map.unnamed': '이름 없음',

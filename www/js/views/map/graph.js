@@ -217,7 +217,8 @@ export class Graph {
   }
 
   /**
-   * What is drawn: the nodes that match the filter with their neighbours, as far as there is room. `spare` has no edges.
+   * What is drawn: the nodes that match the filter with their neighbours, as far as there is room. `spare` has no edges,
+   * and is the first of `loose` such nodes.
    * @param {string} filter @param {{ has: (id: string) => boolean }} drawn the edges that stay, so that the map keeps still
    */
   select(filter, drawn) {
@@ -251,7 +252,13 @@ export class Graph {
     const spare = loose.sort((a, b) => isBusy(b) - isBusy(a)).slice(0, SPARE_MAX)
     /** @type {(a: { id: string }, b: { id: string }) => number} */
     const byId = (a, b) => (a.id < b.id ? -1 : 1)
-    const isCut = edges.length < matching.length || spare.length < loose.length
-    return { nodes: [...nodes].sort(byId), edges: edges.sort(byId), spare: spare.sort(byId), isCut }
+    const isCut = edges.length < matching.length
+    return {
+      nodes: [...nodes].sort(byId),
+      edges: edges.sort(byId),
+      spare: spare.sort(byId),
+      loose: loose.length,
+      isCut,
+    }
   }
 }

@@ -248,12 +248,15 @@ class SystemMap extends View {
   /** @param {Pick<KafkaSurvey, 'hrefOf' | 'silence'>} survey */
   #canvas({ hrefOf, silence }) {
     const graph = this.#graph
-    const { nodes, edges, spare, isCut } = graph.select(this.filter, this.#lines)
+    const { nodes, edges, spare, loose, isCut } = graph.select(this.filter, this.#lines)
     const whole = this.#layouts.fit(nodes, edges, this.#fullRoom, { linesOf })
     const layout = this.room < this.#fullRoom ? shrunk(whole, this.room) : whole
     this.#lines = layout.lines
     const context = { hrefOf, pick: this.#pick, picked: this.picked?.id ?? '', canBuild: Boolean(this.#services) }
     const shown = [...nodes, ...spare]
+    const part = this.filter
+      ? { shown: shown.length, count: graph.nodes.size }
+      : isCut && { shown: nodes.length, count: graph.nodes.size - loose }
     const help =
       nodes.length || (spare.length && !app.isPlayground)
         ? t(nodes.some(({ own }) => own) ? 'map.say.build' : 'map.say.look')
@@ -262,10 +265,10 @@ class SystemMap extends View {
       <p class="map-sentence" role="status" data-sentence>
         ${lastKnown(silence) || finding(graph) || html`<span class="hint">${help}</span>`}
       </p>
-      ${isCut || this.filter ? html`<p class="hint" data-drawn>${t('map.cut', { shown: shown.length, count: graph.nodes.size })}</p>` : ''}
+      ${part ? html`<p class="hint" data-drawn>${t('map.cut', part)}</p>` : ''}
       ${graph.scheduled === null ? '' : html`<p class="hint" data-scheduled>${t('map.scheduled', { count: graph.scheduled })}</p>`}
       <div class="map-scroll">${nodes.length ? drawing(nodes, edges, layout, context) : this.#empty()}</div>
-      ${spare.length ? this.#spare(cards(spare, context)) : ''}
+      ${spare.length ? this.#spare(cards(spare, context), loose - spare.length) : ''}
       <div class="map-foot">${this.#dock(shown) || this.#walk?.bar(() => this.#leave())}</div>
       <svg class="map-drag" aria-hidden="true">
         <path />
@@ -282,8 +285,9 @@ class SystemMap extends View {
     )
   }
 
-  /** In the playground, such places are mostly left over from an earlier system. @param {unknown} list */
-  #spare(list) {
+  /** In the playground, such places are mostly left over from an earlier system. @param {unknown} shown @param {number} count of the rest */
+  #spare(shown, count) {
+    const list = [shown, count ? html`<p class="hint">${t('map.spareMore', { count })}</p>` : '']
     return app.isPlayground && !this.filter
       ? html`<details class="map-spare">
           <summary>${t('map.others')}</summary>
