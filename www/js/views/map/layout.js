@@ -17,6 +17,8 @@ const [SCALE_TIGHT, WIDE] = [0.7, 70]
 /** A higher map, in rem, gets smaller type. */
 const HEIGHT = 24
 const TIP = 0.5
+/** Beside a line, for a step's number. */
+const LINE_MARGIN = 0.8
 
 /** A name wraps beyond the first width, in em. A part without a separator may have the second. */
 const [WRAP_WIDTH, NAME_WIDTH] = [12, 17]
@@ -110,6 +112,12 @@ function layOut(sizes, edges, isDown) {
     graph.setEdge(from.id, to.id, keys.length ? { width, height: 1.5, labelpos: 'c' } : {})
   }
   layout(graph)
+  // Dagre's size leaves out a line that passes the cards on the outside.
+  const [across, size] = /** @type {['x', 'width'] | ['y', 'height']} */ (isDown ? ['x', 'width'] : ['y', 'height'])
+  /** @type {Point[]} */ const bends = edges.flatMap(({ from, to }) => graph.edge(from.id, to.id).points)
+  const shift = Math.max(0, ...bends.map((bend) => LINE_MARGIN - bend[across]))
+  graph.graph()[size] = shift + Math.max(graph.graph()[size], ...bends.map((bend) => bend[across] + LINE_MARGIN))
+  for (const point of [...bends, ...nodes.map(({ id }) => graph.node(id))]) point[across] += shift
 
   /** @type {Layout['boxes']} */ const boxes = new Map(nodes.map(({ id }) => [id, graph.node(id)]))
   /** The lines are worked out from left to right. @param {Point} point */
