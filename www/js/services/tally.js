@@ -1,8 +1,12 @@
 // Counts what the instances of one service report.
 import { Meter } from '../state/meter.js'
 
+class FlowMeter extends Meter {
+  /** An output's totals by their delay in ms, as far as that is known. @type {Record<number, number>} */ byDelay = {}
+}
+
 export class Tally {
-  /** @type {Record<'inputs' | 'outputs', Meter[]>} */ meters = { inputs: [], outputs: [] }
+  /** @type {Record<'inputs' | 'outputs', FlowMeter[]>} */ meters = { inputs: [], outputs: [] }
   /** @type {import('./types.js').Counts} */
   counts = { sent: 0, completed: 0, repeated: 0, failed: 0, deadLettered: 0, dropped: 0, runaway: 0 }
 
@@ -10,8 +14,11 @@ export class Tally {
   add(report) {
     if (report.type === 'interrupted' || report.type === 'refused') return
     if ('input' in report) this.#meter('inputs', report.input).add(performance.now(), report.count)
-    if (report.type === 'stored') this.#meter('outputs', report.output).add(performance.now(), report.count)
-    else this.counts[report.type] += report.count
+    if (report.type === 'stored') {
+      const meter = this.#meter('outputs', report.output)
+      meter.add(performance.now(), report.count)
+      for (const { delay = 0 } of report.copies) meter.byDelay[delay] = (meter.byDelay[delay] ?? 0) + 1
+    } else this.counts[report.type] += report.count
   }
 
   /** One of its completions has turned out to be a repeat. */
@@ -20,14 +27,14 @@ export class Tally {
     this.counts.repeated++
   }
 
-  /** @param {'inputs' | 'outputs'} side @param {number} index @returns {import('./types.js').Flow} */
+  /** @param {'inputs' | 'outputs'} side @param {number} index @returns {import('./types.js').Flow & Pick<FlowMeter, 'byDelay'>} */
   flow(side, index) {
     const meter = this.#meter(side, index)
-    return { total: meter.total, perSecond: meter.perSecond(performance.now()) }
+    return { total: meter.total, perSecond: meter.perSecond(performance.now()), byDelay: { ...meter.byDelay } }
   }
 
   /** @param {'inputs' | 'outputs'} side @param {number} index */
   #meter(side, index) {
-    return (this.meters[side][index] ??= new Meter())
+    return (this.meters[side][index] ??= new FlowMeter())
   }
 }

@@ -102,6 +102,7 @@ export default {
   'map.delay.label.kafka': 'after {time}',
   'map.delay.label.rabbitmq': 'TTL {time}',
   'map.delay.label.activemq': 'in {time}',
+  'map.delay.label.some': 'some in {time}',
   'map.delay.how.kafka':
     'Kafka has no delays. A consumer of {name} pauses until a record is {time} old, and sends it on.',
   'map.delay.how.rabbitmq': 'Messages expire in {name} after {time}, and a dead-letter exchange passes them on.',

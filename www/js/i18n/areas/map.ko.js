@@ -102,6 +102,7 @@ export default {
   'map.delay.label.kafka': '{time} 뒤',
   'map.delay.label.rabbitmq': 'TTL {time} 뒤',
   'map.delay.label.activemq': '{time} 뒤',
+  'map.delay.label.some': '일부는 {time} 뒤',
   'map.delay.how.kafka':
     'Kafka에는 지연 기능이 없습니다. {name}의 컨슈머가 레코드가 저장된 지 {time} 지날 때까지 멈췄다가 전달합니다.',
   'map.delay.how.rabbitmq': '{name}의 메시지는 {time} 뒤에 만료되고, 데드 레터 익스체인지가 이를 전달합니다.',

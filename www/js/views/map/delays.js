@@ -1,17 +1,24 @@
 // Draws how a broker delays what a handler sends later.
 /**
- * @import { Broker, Place } from '../../services/types.js'
+ * @import { Broker, Flow, Place } from '../../services/types.js'
  * @import { Graph } from './graph.js'
  * @import { Node } from './types.js'
  */
 import { duration, t } from '../../i18n/index.js'
 import { delayOf, delaysOf } from '../../services/delays.js'
 import { aliasOf, isSamePlace } from '../../services/model.js'
+import { sum } from './graph.js'
 
 /** The delays, in ms, that a service's handler has used for an output since it was loaded. @type {(node: Node, place: Place) => number[]} */
 function usedFor({ own, status }, place) {
   const aliases = own?.outputs.filter((one) => isSamePlace(one, place)).map(aliasOf)
   return (status?.delays ?? []).flatMap(({ output, ms }) => (aliases?.includes(output) ? ms : []))
+}
+
+/** How many messages a service has sent to an output with a delay, or at once. @type {(node: Node, place: Place, ms: number) => number} */
+function sentTo({ own, status }, place, ms) {
+  /** @type {(Flow & { byDelay?: Record<number, number> })[]} */ const flows = status?.outputs ?? []
+  return sum(own?.outputs.map((one, at) => (isSamePlace(one, place) && flows[at]?.byDelay?.[ms]) || 0) ?? [])
 }
 
 /** Those that were seen to use a delay, or else the only one that can. @type {(writers: Node[], delay: { output: Place, ms: number }) => Node[]} */
@@ -31,12 +38,24 @@ export function addWaitingPlaces(graph, broker) {
     // An exchange of the same name keeps the routing key.
     const entrance = graph.nodes.get(`exchange:${place.name}`) ?? place
     for (const sender of sendersOf(writers, delay)) {
-      graph.edge(sender, entrance)
-      // Its count for the output includes the messages that go this way.
-      graph.edge(sender, graph.node(delay.output)).totals.clear()
+      const [later, now] = [entrance, graph.node(delay.output)].map((to) => graph.edge(sender, to))
+      const delayed = sentTo(sender, delay.output, delay.ms)
+      if (delayed) later.totals.set('own', delayed)
+      // Its count for the output includes the messages that wait.
+      now.totals = new Map([['own', sentTo(sender, delay.output, 0)]])
     }
+    place.isUnused = writers.every((node) => node.status && !usedFor(node, delay.output).includes(delay.ms))
     entrance.delayMs = place.delayMs = delay.ms
     graph.edge(place, graph.node(delay.output), t(`map.delay.label.${broker}`, { time: duration(delay.ms) }))
+  }
+}
+
+/** Takes the empty waiting places that no present handler has used off the map. @param {Graph} graph */
+export function cutUnusedPlaces(graph) {
+  for (const place of graph.nodes.values()) {
+    if (!place.isUnused || place.backlog?.count || place.losses.length || place.isOnRoute) continue
+    const entrance = graph.nodes.get(`exchange:${place.name}`) ?? place
+    for (const edge of [...entrance.ins, ...place.ins, ...place.outs]) graph.cut(edge)
   }
 }
 
@@ -48,7 +67,8 @@ export function addScheduled(graph, count) {
       const all = usedFor(node, place)
       const range = all.length > 1 ? [Math.min(...all), Math.max(...all)] : all
       const time = range.map(duration).join('–')
-      if (time) graph.edge(node, graph.node(place), t('map.delay.label.activemq', { time }))
+      const label = sentTo(node, place, 0) ? 'map.delay.label.some' : 'map.delay.label.activemq'
+      if (time) graph.edge(node, graph.node(place), t(label, { time }))
     }
   }
   if (count || senders.length) graph.scheduled = count

@@ -115,9 +115,12 @@ export class KafkaSurvey {
     }
 
     addWaitingPlaces(graph, 'kafka')
-    for (const topic of graph.nodes.values())
-      if (topic.delayMs)
-        topic.backlog = { count: lagIn(topic.name, topic.name).total ?? topic.stored ?? 0, isPartial: false }
+    for (const topic of graph.nodes.values()) {
+      if (!topic.delayMs) continue
+      topic.backlog = { count: lagIn(topic.name, topic.name).total ?? topic.stored ?? 0, isPartial: false }
+      const moved = sum(lagOf(topic.name).places.map(({ committed }) => committed ?? 0))
+      topic.outs.find(({ to }) => to.kind === 'topic')?.totals.set('due', moved)
+    }
 
     const writers = producers()
     for (const id of new Set(writers.map(({ clientId }) => clientId).sort())) {

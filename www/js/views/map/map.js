@@ -19,6 +19,7 @@ import '../runs/runs.js'
 import { playBar } from './bar.js'
 import { addService, canConnect, clear, connect, connector, controls } from './build.js'
 import { cards, drawing } from './cards.js'
+import { cutUnusedPlaces } from './delays.js'
 import { drag } from './drag.js'
 import { placeControls } from './follow.js'
 import { handlerPanel } from './handler.js'
@@ -148,6 +149,7 @@ class SystemMap extends View {
     graph.measure(this.#rates, survey.at)
     graph.fold()
     this.#walk?.mark(graph, hops)
+    cutUnusedPlaces(graph)
     if (this.picked && !graph.nodes.has(this.picked.id)) this.#close()
   }
 

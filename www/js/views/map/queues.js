@@ -140,6 +140,9 @@ export class QueueSurvey {
     }
     if (this.#isJms) addScheduled(graph, scene.scheduled ?? 0)
     else addWaitingPlaces(graph, 'rabbitmq')
+    for (const { from, to, totals } of graph.edges.values())
+      if (from.delayMs && from.backlog && to.kind !== 'service')
+        totals.set('due', (counted.get(from.name)?.published ?? 0) - from.backlog.count)
 
     /** @type {Map<number, Set<string>>} */ const consumed = new Map(clients.map(({ id }) => [id, new Set()]))
     for (const { connection, queue } of scene.consumers) consumed.get(connection)?.add(queue)

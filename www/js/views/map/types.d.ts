@@ -63,6 +63,8 @@ export interface Node extends Marks {
   isShared?: boolean
   /** Of a place in which delayed messages wait. */
   delayMs?: number
+  /** Of such a place: no handler has used it since it was loaded or edited. */
+  isUnused?: boolean
   /** The consumer groups of an app's service that has several. */
   groups?: string[]
   /** Of an exchange or a stream. */
