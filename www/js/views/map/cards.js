@@ -103,6 +103,7 @@ function card(node, context, box) {
     data-node=${id}
     data-route=${endsRoute ? 'lost' : isOnRoute ? '' : nothing}
     ?data-lit=${lit}
+    ?data-from=${node.beginsStep}
     data-state=${stateOf(node) || nothing}
     ${css(box ? { left: em(box.x - box.width / 2), top: em(box.y - box.height / 2), width: em(box.width), height: em(box.height), '--name-max': em(nameSizeMax(nameOf(node), box.width)) } : {})}
   >

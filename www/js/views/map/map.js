@@ -64,7 +64,7 @@ class SystemMap extends View {
     /** The width, in rem. */ this.room = 80
     /** What to try with a preset. @type {(() => string) | null} */ this.hint = null
     this.addEventListener('keydown', ({ key }) => key === 'Escape' && (this.picked ? this.#close() : this.#leave()))
-    this.addEventListener('step', () => this.#reveal('[data-lit]'))
+    this.addEventListener('step', () => this.#reveal('[data-from]', '[data-lit]'))
     this.addEventListener('preset', (event) => {
       const { detail } = /** @type {CustomEvent<import('../presets/menu.js').Chosen>} */ (event)
       Object.assign(this, { hint: detail.id ? null : detail.hint, filter: '', picked: null })
@@ -252,7 +252,8 @@ class SystemMap extends View {
     const graph = this.#graph
     const { nodes, edges, spare, loose, isCut } = graph.select(this.filter, this.#lines)
     const whole = this.#layouts.fit(nodes, edges, this.#fullRoom, { linesOf })
-    const layout = this.room < this.#fullRoom ? shrunk(whole, this.room) : whole
+    // On a phone, both ends of a step's arrow should fit.
+    const layout = this.room < this.#fullRoom || this.#walk ? shrunk(whole, this.room) : whole
     this.#lines = layout.lines
     const context = { hrefOf, pick: this.#pick, picked: this.picked?.id ?? '', canBuild: Boolean(this.#services) }
     const shown = [...nodes, ...spare]
@@ -378,7 +379,7 @@ class SystemMap extends View {
     this.#endWalk()
     this.#walk = new Walk(this, trail)
     this.picked = null
-    await this.#reveal('[data-lit]')
+    await this.#reveal('[data-from]', '[data-lit]')
     this.#focus('.map-walk [data-do=next]')
   }
 
@@ -394,11 +395,12 @@ class SystemMap extends View {
     this.#endWalk()
   }
 
-  /** Scrolls parts of the map out from under the header and the dock. The last one wins. @param {string} selector */
-  async #reveal(selector) {
+  /** Scrolls parts of the map out from under the header and the dock. The last one wins. @param {string[]} selectors */
+  async #reveal(...selectors) {
     await this.updateComplete
     this.style.setProperty('--dock', `${this.querySelector('.map-foot')?.clientHeight}px`)
-    for (const part of this.querySelectorAll(selector)) part.scrollIntoView({ block: 'nearest', inline: 'nearest' })
+    for (const part of selectors.flatMap((one) => [...this.querySelectorAll(one)]))
+      part.scrollIntoView({ block: 'nearest', inline: 'nearest' })
   }
 
   #close() {

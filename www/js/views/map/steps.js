@@ -90,6 +90,7 @@ export function mark(graph, steps, current) {
     if (numbered) (numbered.steps ??= []).push(index + 1)
     if (to && step.kind === 'lost') to.endsRoute = true
     if (step !== current) return
+    if (from) from.beginsStep = true
     for (const part of [to, arrow, line]) if (part) part.lit = index + 1
   })
 }

@@ -53,6 +53,8 @@ export interface Node extends Marks {
   figures?: Line[]
   /** The followed message, or one that came of it, was lost here. */
   endsRoute?: boolean
+  /** The current step leads away from it. */
+  beginsStep?: boolean
   /** Of a place: the number of messages that it has got, by any parts. Without it, its incoming edges count. */
   totals?: Map<string, number>
   /** Of a queue, or of a topic's slowest reader. */
