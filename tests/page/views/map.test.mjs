@@ -248,7 +248,7 @@ test(
     const page = await openSystem(t, services, { width: 390, height: 700 })
     const delayed = 'shop sent a message to delay.2s.to.check, to wait for 2 sec.'
     for (const [broker, kind, how, ...waiting] of [
-      ['kafka', 'topic', 'delay topic', delayed, 'It was due, so the paused consumer sent it on to check.'],
+      ['kafka', 'topic', 'delay topic', delayed, 'It was due, so a consumer inside shop sent it on to check.'],
       ['rabbitmq', 'queue', 'waiting queue', delayed, 'Its TTL of 2 sec ran out, so it was dead-lettered to check.'],
       [
         'activemq',
@@ -266,7 +266,7 @@ test(
         'A message arrived in orders.',
         'shop got it from orders.',
         ...waiting,
-        'shop got it, and sent nothing.',
+        'shop got it from check, and sent nothing.',
       ]
       assert.deepEqual(await walks(page, ...steps), steps)
       await says(

@@ -33,7 +33,7 @@ export default {
   'preset.system.deadline':
     'Pianos go unpaid, so they are cancelled after five seconds. Stop payment for ten seconds, and see where late payments go.',
   'preset.system.backoff':
-    'A failed webhook waits 1, 2 and then 4 seconds, while later ones pass. Click given-up, and follow the latest through its four attempts.',
+    'A failed webhook waits 1, 2 and then 4 seconds, while later ones pass. Once one has reached given-up, click there, and follow the latest through its four attempts.',
   'preset.kafka.tasks':
     'Three workers of a share group read one partition. Kill one at work, and see who finishes its photo.',
   'preset.kafka.cafe': 'Kill a barista, and watch the other one take over its partitions.',

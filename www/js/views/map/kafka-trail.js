@@ -70,7 +70,7 @@ export class KafkaTrail {
       /** @type {Hop[]} */
       const hops = [
         waited
-          ? { ...message, id, kind: 'due', from: graph.nodes.get(`topic:${waited.topic}`), to: place }
+          ? { ...message, id, kind: 'due', from: graph.nodes.get(`topic:${waited.topic}`), to: place, by: sender }
           : { ...message, id, kind: 'sent', from: sender, to: place },
       ]
       if (place.delayMs) return hops

@@ -11,8 +11,8 @@ import { named } from './words.js'
 function kindOf({ kind, from, to, attempt = 1, run }, broker) {
   if (kind === 'due') return `${broker}Due`
   if (kind === 'got' && attempt > 1) return 'again'
-  if (kind === 'got' && run && !run.error && !run.sendCount) return 'sentNothing'
   if (kind === 'got' && !from) return 'received'
+  if (kind === 'got' && run && !run.error && !run.sendCount) return 'sentNothing'
   if (kind !== 'sent' && kind !== 'died' && kind !== 'expired') return kind
   if (!from) return 'arrived'
   if (to.delayMs) return 'delayed'
@@ -24,7 +24,8 @@ function kindOf({ kind, from, to, attempt = 1, run }, broker) {
 export function sentenceOf(step, broker) {
   const { kind, from, to, attempt, hasFailed } = step
   const time = duration(to.delayMs ?? from?.delayMs ?? 0)
-  const text = rich(`map.step.${kindOf(step, broker)}`, { from: from && named(from), to: named(to), attempt, time })
+  const by = step.by ? named(step.by) : t('map.step.sender')
+  const text = rich(`map.step.${kindOf(step, broker)}`, { from: from && named(from), to: named(to), by, attempt, time })
   return html`<span class=${kind === 'lost' ? 'bad' : ''}>${text}</span>
     ${hasFailed ? html`<span class="bad">${t('map.step.failed')}</span>` : ''}`
 }

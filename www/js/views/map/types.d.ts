@@ -110,6 +110,8 @@ export interface Hop {
   /** In ms since the epoch. */
   at: number
   from?: Node
+  /** The service that has moved it out of a delay topic. */
+  by?: Node
   to: Node
   ref: RecordRef | QueueRef
   /** The beginning of its key and body. */
