@@ -286,12 +286,38 @@ test(
         ['.map-card[data-lit]', '.map-walk'].map((one) => page.locator(one).boundingBox()),
       )
       assert.ok(lit && bar && lit.y > 0 && lit.y + lit.height < bar.y, 'the step is in sight')
+      const from = await page.locator('.map-card[data-from]').boundingBox()
+      assert.ok(from && from.y > 0 && from.x > 0 && from.x + from.width < 390, 'so is its beginning')
       assert.deepEqual(await violations(page), [])
       await picture(page, `map-delay-${broker}.png`)
       await page.click('.map-walk .quiet')
     }
   },
 )
+
+test('the arrows of delays flow, and a waiting place leaves with its delay', { timeout: 120_000 }, async (t) => {
+  const handler = "send('replies', 'now'); send('replies', 'later', { delay: 1000 })"
+  const page = await openSystem(t, [
+    { name: 'shop', rate: 5, outputs: topic('orders') },
+    { name: 'desk', inputs: topic('orders'), outputs: topic('replies'), handler },
+  ])
+  for (const [broker, kind, arrows, label] of [
+    ['kafka', 'topic', 5, /^after 1 sec$/],
+    ['activemq', 'queue', 3, /^some in 1 sec$/],
+    ['rabbitmq', 'queue', 5, /^TTL 1 sec$/],
+  ]) {
+    await switchTo(page, broker)
+    await page.waitForSelector(card(`${kind}:orders`))
+    await says(page, '.map-key', label)
+    await becomes(() => page.locator('.map-line.flows').count(), arrows)
+    await picture(page, `map-flows-${broker}.png`)
+  }
+  await page.click(`${card('service:desk')} .map-face`)
+  await page.click('.map-dock [data-do=edit]')
+  await submit(page, { handler: handler.replace('1000', '300') })
+  const waiting = () => page.locator('.map-drawing [data-node*=":delay."] .map-name').allTextContents()
+  await becomes(async () => (await waiting()).map((name) => name.trim()), ['delay.300ms.to.replies'])
+})
 
 test("an app's service with two groups is one card, through which its messages walk", async (t) => {
   const cluster = await open(t, { brokers: 1 })
@@ -494,6 +520,23 @@ test('each loss is drawn once, with the cause that the broker has reported', () 
   assert.deepEqual(drawn([['discarded', 2]], [gone('removed', 3), rejected]), ['discarded 2,removed 3', ''])
   assert.deepEqual(drawn([['discarded', 1]], [rejected]), ['discarded 2', ''])
   assert.deepEqual(drawn([], [{ service: 'payment', cause: 'runaway', count: 3 }]), ['', 'runaway 3'])
+})
+
+test('a map is whole however many topics are not on it, and has room for its arrows', () => {
+  const graph = new Graph()
+  const [desk, out, ...topics] = Array.from({ length: 20 }, (_, n) => graph.node({ kind: 'topic', name: `t${n}` }))
+  for (const topic of topics.slice(0, 3))
+    for (const [from, to] of [
+      [desk, topic],
+      [topic, out],
+    ])
+      graph.edge(from, to)
+  graph.edge(desk, out)
+  graph.edge(out, desk)
+  const { nodes, edges, spare, loose, isCut } = graph.select('', new Set())
+  assert.deepEqual([nodes.length, spare.length, loose, isCut], [5, 12, 15, false])
+  const { height, lines } = new Layouts().fit(nodes, edges, 80)
+  for (const { middle } of lines.values()) assert.ok(middle.y > 0 && middle.y < height, `${middle.y} of ${height}`)
 })
 
 test('of 1,000 topics, the map draws the bottleneck, and the filter finds any other', () => {
