@@ -19,6 +19,7 @@ import '../runs/runs.js'
 import { playBar } from './bar.js'
 import { addService, canConnect, clear, connect, connector, controls } from './build.js'
 import { cards, drawing } from './cards.js'
+import { cutUnusedPlaces } from './delays.js'
 import { drag } from './drag.js'
 import { placeControls } from './follow.js'
 import { handlerPanel } from './handler.js'
@@ -63,7 +64,7 @@ class SystemMap extends View {
     /** The width, in rem. */ this.room = 80
     /** What to try with a preset. @type {(() => string) | null} */ this.hint = null
     this.addEventListener('keydown', ({ key }) => key === 'Escape' && (this.picked ? this.#close() : this.#leave()))
-    this.addEventListener('step', () => this.#reveal('[data-lit]'))
+    this.addEventListener('step', () => this.#reveal('[data-from]', '[data-lit]'))
     this.addEventListener('preset', (event) => {
       const { detail } = /** @type {CustomEvent<import('../presets/menu.js').Chosen>} */ (event)
       Object.assign(this, { hint: detail.id ? null : detail.hint, filter: '', picked: null })
@@ -148,6 +149,7 @@ class SystemMap extends View {
     graph.measure(this.#rates, survey.at)
     graph.fold()
     this.#walk?.mark(graph, hops)
+    cutUnusedPlaces(graph)
     if (this.picked && !graph.nodes.has(this.picked.id)) this.#close()
   }
 
@@ -248,12 +250,16 @@ class SystemMap extends View {
   /** @param {Pick<KafkaSurvey, 'hrefOf' | 'silence'>} survey */
   #canvas({ hrefOf, silence }) {
     const graph = this.#graph
-    const { nodes, edges, spare, isCut } = graph.select(this.filter, this.#lines)
+    const { nodes, edges, spare, loose, isCut } = graph.select(this.filter, this.#lines)
     const whole = this.#layouts.fit(nodes, edges, this.#fullRoom, { linesOf })
-    const layout = this.room < this.#fullRoom ? shrunk(whole, this.room) : whole
+    // On a phone, both ends of a step's arrow should fit.
+    const layout = this.room < this.#fullRoom || this.#walk ? shrunk(whole, this.room) : whole
     this.#lines = layout.lines
     const context = { hrefOf, pick: this.#pick, picked: this.picked?.id ?? '', canBuild: Boolean(this.#services) }
     const shown = [...nodes, ...spare]
+    const part = this.filter
+      ? { shown: shown.length, count: graph.nodes.size }
+      : isCut && { shown: nodes.length, count: graph.nodes.size - loose }
     const help =
       nodes.length || (spare.length && !app.isPlayground)
         ? t(nodes.some(({ own }) => own) ? 'map.say.build' : 'map.say.look')
@@ -262,10 +268,10 @@ class SystemMap extends View {
       <p class="map-sentence" role="status" data-sentence>
         ${lastKnown(silence) || finding(graph) || html`<span class="hint">${help}</span>`}
       </p>
-      ${isCut || this.filter ? html`<p class="hint" data-drawn>${t('map.cut', { shown: shown.length, count: graph.nodes.size })}</p>` : ''}
+      ${part ? html`<p class="hint" data-drawn>${t('map.cut', part)}</p>` : ''}
       ${graph.scheduled === null ? '' : html`<p class="hint" data-scheduled>${t('map.scheduled', { count: graph.scheduled })}</p>`}
       <div class="map-scroll">${nodes.length ? drawing(nodes, edges, layout, context) : this.#empty()}</div>
-      ${spare.length ? this.#spare(cards(spare, context)) : ''}
+      ${spare.length ? this.#spare(cards(spare, context), loose - spare.length) : ''}
       <div class="map-foot">${this.#dock(shown) || this.#walk?.bar(() => this.#leave())}</div>
       <svg class="map-drag" aria-hidden="true">
         <path />
@@ -282,8 +288,9 @@ class SystemMap extends View {
     )
   }
 
-  /** In the playground, such places are mostly left over from an earlier system. @param {unknown} list */
-  #spare(list) {
+  /** In the playground, such places are mostly left over from an earlier system. @param {unknown} shown @param {number} count of the rest */
+  #spare(shown, count) {
+    const list = [shown, count ? html`<p class="hint">${t('map.spareMore', { count })}</p>` : '']
     return app.isPlayground && !this.filter
       ? html`<details class="map-spare">
           <summary>${t('map.others')}</summary>
@@ -372,7 +379,7 @@ class SystemMap extends View {
     this.#endWalk()
     this.#walk = new Walk(this, trail)
     this.picked = null
-    await this.#reveal('[data-lit]')
+    await this.#reveal('[data-from]', '[data-lit]')
     this.#focus('.map-walk [data-do=next]')
   }
 
@@ -388,11 +395,12 @@ class SystemMap extends View {
     this.#endWalk()
   }
 
-  /** Scrolls parts of the map out from under the header and the dock. The last one wins. @param {string} selector */
-  async #reveal(selector) {
+  /** Scrolls parts of the map out from under the header and the dock. The last one wins. @param {string[]} selectors */
+  async #reveal(...selectors) {
     await this.updateComplete
     this.style.setProperty('--dock', `${this.querySelector('.map-foot')?.clientHeight}px`)
-    for (const part of this.querySelectorAll(selector)) part.scrollIntoView({ block: 'nearest', inline: 'nearest' })
+    for (const part of selectors.flatMap((one) => [...this.querySelectorAll(one)]))
+      part.scrollIntoView({ block: 'nearest', inline: 'nearest' })
   }
 
   #close() {

@@ -53,6 +53,8 @@ export interface Node extends Marks {
   figures?: Line[]
   /** The followed message, or one that came of it, was lost here. */
   endsRoute?: boolean
+  /** The current step leads away from it. */
+  beginsStep?: boolean
   /** Of a place: the number of messages that it has got, by any parts. Without it, its incoming edges count. */
   totals?: Map<string, number>
   /** Of a queue, or of a topic's slowest reader. */
@@ -63,6 +65,8 @@ export interface Node extends Marks {
   isShared?: boolean
   /** Of a place in which delayed messages wait. */
   delayMs?: number
+  /** Of such a place: no handler has used it since it was loaded or edited. */
+  isUnused?: boolean
   /** The consumer groups of an app's service that has several. */
   groups?: string[]
   /** Of an exchange or a stream. */
@@ -106,6 +110,8 @@ export interface Hop {
   /** In ms since the epoch. */
   at: number
   from?: Node
+  /** The service that has moved it out of a delay topic. */
+  by?: Node
   to: Node
   ref: RecordRef | QueueRef
   /** The beginning of its key and body. */
