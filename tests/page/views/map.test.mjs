@@ -7,10 +7,11 @@ import { encode, read } from '../../../www/js/setups/scenario.js'
 import { Graph } from '../../../www/js/views/map/graph.js'
 import { Layouts } from '../../../www/js/views/map/layout.js'
 import { mermaidOf } from '../../../www/js/views/map/mermaid.js'
-import { openChromium, startSite, temporaryProfile } from '../../support/browser.mjs'
+import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { defer, open } from '../../support/node.mjs'
 import { becomes, goTo, openPage, picture, ready, says, switchTo, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
+import { services } from '../services.mjs'
 import { linkIsOpen, linkMadeIn } from './exported.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -310,7 +311,13 @@ test('the arrows of delays flow, and a waiting place leaves with its delay', { t
     await page.waitForSelector(card(`${kind}:orders`))
     await says(page, '.map-key', label)
     await becomes(() => page.locator('.map-line.flows').count(), arrows)
+    await until('some have arrived twice', async () => (await services(page, broker).counts()).completed > 2)
     await picture(page, `map-flows-${broker}.png`)
+    if (broker !== 'kafka') continue
+    await page.click(`${card('service:desk')} .map-face`)
+    await page.click('.map-dock [data-do=remove]')
+    await says(page, 'dialog', /It has \d+ delayed message/)
+    await page.keyboard.press('Escape')
   }
   await page.click(`${card('service:desk')} .map-face`)
   await page.click('.map-dock [data-do=edit]')

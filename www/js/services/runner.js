@@ -431,15 +431,16 @@ export class Runner {
     // The user may have removed an output that refuses messages.
     const place = this.service.outputs[output]
     if (!place || !results.length) return
+    const { delay = 0 } = results[0].message
     await this.#adapter.send(
       place,
       results.map(({ message }) => message),
-      results[0].message.delay,
+      delay,
     )
     // Only a comparison has a seed, and reads the bodies.
     const hasText = this.#adapter.seed() !== null
     const copies = results.flatMap((result) => copiesOf(result, hasText))
-    this.#adapter.report({ type: 'stored', output, count: results.length, copies })
+    this.#adapter.report({ type: 'stored', output, delay, count: results.length, copies })
   }
 
   /** Tries until it succeeds. False if the instance ends first. @param {() => Promise<unknown>} send */

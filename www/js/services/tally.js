@@ -2,7 +2,7 @@
 import { Meter } from '../state/meter.js'
 
 class FlowMeter extends Meter {
-  /** An output's totals by their delay in ms, as far as that is known. @type {Record<number, number>} */ byDelay = {}
+  /** @type {Record<number, number>} */ byDelay = {}
 }
 
 export class Tally {
@@ -17,7 +17,7 @@ export class Tally {
     if (report.type === 'stored') {
       const meter = this.#meter('outputs', report.output)
       meter.add(performance.now(), report.count)
-      for (const { delay = 0 } of report.copies) meter.byDelay[delay] = (meter.byDelay[delay] ?? 0) + 1
+      meter.byDelay[report.delay] = (meter.byDelay[report.delay] ?? 0) + report.count
     } else this.counts[report.type] += report.count
   }
 
@@ -27,7 +27,7 @@ export class Tally {
     this.counts.repeated++
   }
 
-  /** @param {'inputs' | 'outputs'} side @param {number} index @returns {import('./types.js').Flow & Pick<FlowMeter, 'byDelay'>} */
+  /** @param {'inputs' | 'outputs'} side @param {number} index @returns {import('./types.js').Flow} */
   flow(side, index) {
     const meter = this.#meter(side, index)
     return { total: meter.total, perSecond: meter.perSecond(performance.now()), byDelay: { ...meter.byDelay } }

@@ -229,6 +229,8 @@ export interface Flow {
   total: number
   /** Over the last two seconds. */
   perSecond: number
+  /** An output's totals by their delay in ms. */
+  byDelay: Record<number, number>
 }
 
 export interface Status {
@@ -380,7 +382,7 @@ export type Ending = 'completed' | 'deadLettered' | 'dropped' | 'runaway'
 
 export type Report =
   | { type: Ending | 'interrupted'; count: number; input: number; marks: Mark[]; origins: string[] }
-  | { type: 'stored'; count: number; output: number; copies: Copy[] }
+  | { type: 'stored'; count: number; output: number; delay: number; copies: Copy[] }
   | { type: 'sent'; count: number; ids: string[] }
   | { type: 'failed'; count: number }
   | { type: 'refused'; reason: string }

@@ -54,6 +54,8 @@ export default {
   'map.do.edit': 'Edit',
   'map.do.remove': 'Remove',
   'map.removeTitle': 'Remove {name}?',
+  'map.removeDelayed':
+    'It has {count} delayed {count:message|messages}, which will wait until another service sends to the same output.',
   'map.removeText': 'Its settings are deleted. Named topics and queues stay.',
   'map.clear': 'New system',
   'map.clearTitle': 'Start a new system?',

@@ -5,7 +5,7 @@ import { confirm } from '../../kit/dialog.js'
 import { attempt } from '../../kit/toasts.js'
 import { editService } from '../services/index.js'
 import { KINDS, isActive, isSamePlace, isSource } from '../../services/model.js'
-import { isDown } from './graph.js'
+import { isDown, sum } from './graph.js'
 import { nameOf } from './words.js'
 
 /**
@@ -113,7 +113,10 @@ export function controls(services, node, own) {
   /** @param {number} by */
   const scale = (by) => () => attempt(t('map.instances'), () => services.scale(name, instances + by))
   const remove = async () => {
-    const question = { title: t('map.removeTitle', { name }), text: t('map.removeText'), action: t('map.do.remove') }
+    // On Kafka, the sender itself moves its delayed messages on.
+    const count = sum(node.outs.map(({ to }) => (to.kind === 'topic' && to.delayMs && to.backlog?.count) || 0))
+    const text = [t('map.removeText'), ...(count ? [t('map.removeDelayed', { count })] : [])].join(' ')
+    const question = { title: t('map.removeTitle', { name }), text, action: t('map.do.remove') }
     if (await confirm({ ...question, danger: true })) await call('remove')()
   }
   return html`<div>

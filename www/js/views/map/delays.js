@@ -1,6 +1,6 @@
 // Draws how a broker delays what a handler sends later.
 /**
- * @import { Broker, Flow, Place } from '../../services/types.js'
+ * @import { Broker, Place } from '../../services/types.js'
  * @import { Graph } from './graph.js'
  * @import { Node } from './types.js'
  */
@@ -17,8 +17,7 @@ function usedFor({ own, status }, place) {
 
 /** How many messages a service has sent to an output with a delay, or at once. @type {(node: Node, place: Place, ms: number) => number} */
 function sentTo({ own, status }, place, ms) {
-  /** @type {(Flow & { byDelay?: Record<number, number> })[]} */ const flows = status?.outputs ?? []
-  return sum(own?.outputs.map((one, at) => (isSamePlace(one, place) && flows[at]?.byDelay?.[ms]) || 0) ?? [])
+  return sum(own?.outputs.map((one, at) => (isSamePlace(one, place) && status?.outputs[at]?.byDelay[ms]) || 0) ?? [])
 }
 
 /** Those that were seen to use a delay, or else the only one that can. @type {(writers: Node[], delay: { output: Place, ms: number }) => Node[]} */
