@@ -34,6 +34,8 @@ test('the usual words and questions find their answer among the first three', ()
     'min-isr': ['min.insync.replicas', 'NOT_ENOUGH_REPLICAS'],
     linger: ['배치 처리'],
     append: ['Why is Kafka so fast?', '카프카는 왜 빠른가요?'],
+    'global-order': ['메시지 순서를 유지하려면', '순서 보존'],
+    retention: ['How long does Kafka keep messages?', '메시지를 얼마나 보관하나요?'],
     'acks-1': ['데이터 손실'],
     'term scalability': ['확장성'],
     'term durability': ['영속성'],
@@ -45,9 +47,13 @@ test('the usual words and questions find their answer among the first three', ()
     'term largeMessage': ['How can I send large messages?'],
     'term sessionTimeout': ['session.timeout.ms'],
     'term purge': ['How do I purge a topic?', '토픽 비우기'],
+    'preset deadline': ['request timeout'],
+    'preset rpc': ['what if the server never replies'],
     'preset saga': ['saga', '사가 패턴'],
   }))
     for (const question of questions) assert.ok(best(question).includes(wanted), `${question}: ${best(question)}`)
+  assert.equal(best('how do I keep messages in order')[0], 'global-order')
+  assert.ok(search('what if the server never replies').some(({ id }) => id === 'deadline'))
 })
 
 test('an unfinished word and a typo find what the right word finds', () => {

@@ -33,7 +33,8 @@ export const OF_LESSONS = {
     'hot partition; uneven partitions; one partition gets most messages; lag on one partition; choose a good key; 핫 파티션',
   'no-key':
     'null key; without a key; distribute messages across partitions; round robin; sticky partitioner; partitioner.class; all messages in one partition; 라운드 로빈',
-  'global-order': 'message order guarantee; out of order; order across multiple partitions; total or global order',
+  'global-order':
+    'message order guarantee; keep messages in order; out of order; order across multiple partitions; total or global order',
   linger:
     'producer batch processing; batch.size; linger.ms; tune a slow producer; throughput versus latency; compression; 튜닝',
   'acks-all':
@@ -93,7 +94,8 @@ export const OF_PRESETS = {
   saga: 'saga pattern; distributed transaction; compensation; orchestration',
   twice: 'idempotent consumer; ignore duplicate messages',
   join: 'join streams or topics; aggregator; correlate messages',
-  deadline: 'order timeout; deadline; delay or schedule a message; timer',
+  deadline:
+    'order timeout; request timeout; a service or server never replies; deadline; delay or schedule a message; timer',
   backoff: 'exponential backoff; non-blocking retry; retry topics; retry with a delay; 백오프',
-  rpc: 'request reply pattern; reply-to; correlation ID',
+  rpc: 'request reply pattern; a server replies to a client; reply-to; correlation ID',
 }

@@ -57,7 +57,8 @@ export default {
   pubsub: 'pub-sub publish-subscribe 발행-구독 펍섭',
   wildcard: 'asterisk 와일드-카드',
   store: 'save storage 저장',
-  retention: 'retain keep kept 보존 보관 리텐션',
+  retention: 'retain 보존 보관 리텐션',
+  keep: 'kept 유지',
   persist: 'durable durability 영속성 영속 내구성 영구',
   expire: 'expiry ttl time-to-live 만료',
   delete: 'remove erase 삭제 제거 지우 지워 지울 지운 없애',
@@ -102,7 +103,7 @@ export default {
   uneven: 'skew unbalanced imbalance 불균형 쏠림 쏠리 쏠려 몰리 몰려 몰림 편중',
   deadletter: 'dead-letter dead-letters dead-lettered dead-lettering dlq dlt dlx 데드-레터',
   // Qualities
-  order: 'sequence fifo 순서 순차',
+  order: 'sequence fifo 순서 순차 순서-보존',
   guarantee: 'ensure 보장 보증',
   reliable: 'safe 신뢰성 안전 안정성',
   fast: 'faster fastest speed quick performance 빠르 빠른 빠를 빨라 빨리 속도 성능',

@@ -5,7 +5,7 @@ import synonyms from '../../i18n/glossary/synonyms.js'
 const SMALL_WORDS = new Set(
   `a about also am an and any anyone are as at be because been being between both but by can cannot could did different do does
   doing don doesn each else even explain for from get gets getting go goes going got had happen happens has have having
-  he help her here his how i if in into is isn it its just know like make me mean means might much must my need no not
+  he help her here his how i if in into is isn it its just know like make me mean means might much must my need never no not
   of on only or other our please possible really s should so some still t than that the their them then there these
   they this those to too us use used uses using ve very want was way we were what when where whether which while who
   why will with won would you your
