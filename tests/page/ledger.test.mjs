@@ -155,6 +155,7 @@ test('outcomes differ in what the services did, but not in ids, times or the ord
   const run = (broker, id, endedAt, json, sent, isBaseline = false) => {
     const state = [
       { key: `seen ${id}.4-${id}0000`, json: String(endedAt - 20) },
+      { key: `n${id}.1${id}.2-${id}0000a_${endedAt}ms`, json: `"12345678.${id}.3"` },
       { key: 'order 4', json },
     ]
     const results = [
@@ -178,6 +179,18 @@ test('outcomes differ in what the services did, but not in ids, times or the ord
       ['payment paid 1 paid shop.4', '2 in 1', '1 in 2'],
     ],
   )
+})
+
+test('each broker whose outcome differs has an example, and an output counts messages', () => {
+  const run = (broker, texts, isBaseline = false) =>
+    Object({ broker, isBaseline, series: [], results: [{ state: [], sent: [...texts].map((text) => ['out', text]) }] })
+  const found = (runs) =>
+    outcomesOf(['one'], runs).map(({ count, examples }) => [count, ...examples.map(({ key }) => key)])
+  const crashed = [run('kafka', 'cddd'), run('rabbitmq', 'a'), run('activemq', 'b')]
+  assert.deepEqual(found(crashed), [[6, 'c', 'a', 'b']])
+  const baselines = [run('kafka', 'c', true), run('rabbitmq', '', true), run('activemq', '', true)]
+  assert.deepEqual(found([...crashed, ...baselines]), [[6, 'd', 'a', 'b']])
+  assert.deepEqual(found([run('kafka', 'ab'), run('rabbitmq', ''), run('activemq', '')]), [[2, 'a']])
 })
 
 test('outcomes are final only if every run has finished all of its messages', () => {

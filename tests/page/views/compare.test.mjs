@@ -96,7 +96,7 @@ test('a router is built by clicking, compared, and opened from its link', { time
   assert.ok(kafka[5] > 0, 'the killed router repeats what it had not committed')
   await says(page, '[data-compared] h2', /router killed halfway/)
   await says(page, '[data-outcome=state]', /state of router differs.*Kafka.*Without the crash ?(25|50)/)
-  await says(page, '[data-outcome=bar]', /tea.*Kafka.*sent \d+ times.*Without the crash ?sent 50 times/)
+  await says(page, '[data-outcome=bar]', /tea.*Kafka.*\d+ such messages.*Without the crash ?50 such messages/)
   await picture(page, 'map-compare-crash.png')
   assert.deepEqual(await services(page).stateOf('router'), state)
   await says(page, '[data-balance] [data-count=sent]', /^8$/)

@@ -51,8 +51,7 @@ export default {
   'runs.compared': 'The same 100 messages on each broker',
   'runs.comparedKilling': 'The same 100 messages on each broker, with {name} killed halfway',
   'runs.pace': 'To save time, the services ran at {pace}× their pace.',
-  'runs.paceWithDelays':
-    'To save time, the services ran at {pace}× their pace, and their delays were as much shorter. On a busy computer, that can make them miss a deadline.',
+  'runs.paceWithDelays': 'To save time, the services ran at {pace}× their pace, and their delays were as much shorter.',
   'runs.delays': 'How each broker delays a message',
   'runs.delay.kafka':
     'It has no delays of its own. The record waits in a delay topic, whose consumer pauses until it is due and then copies it on. A crash of that consumer can make it late, or repeat it.',
@@ -61,15 +60,18 @@ export default {
   'runs.delay.activemq': 'The broker’s scheduler keeps the message for the time in its AMQ_SCHEDULED_DELAY header.',
   'runs.outcome.title': 'Outcomes',
   'runs.outcome.state': 'The final state of {service} differs in {count} {count:key|keys}.',
-  'runs.outcome.output': 'What {service} sent to {output} differs for {count} {count:text|texts}.',
+  'runs.outcome.output':
+    '{count} {count:message|messages} from {service} to {output} {count:was|were} sent in only some of the runs.',
   'runs.outcome.baseline': 'Without the crash',
   'runs.outcome.baselineOn': '{brokers} without the crash',
   'runs.outcome.noKey': 'no such key',
-  'runs.outcome.sent': { one: 'sent once', other: 'sent {count} times' },
-  'runs.outcome.notSent': 'not sent',
+  'runs.outcome.sent': '{count} such {count:message|messages}',
+  'runs.outcome.notSent': 'no such message',
   'runs.outcome.more': 'There {count:is|are} {count} more {count:difference|differences}.',
   'runs.outcome.chance':
-    'Up to two examples each. Ids and timestamps are ignored, but other uses of the clock or of chance can differ in any run.',
+    'There is one example for each broker that differs. Ids and timestamps are ignored, but other uses of the clock or of chance can differ in any run.',
+  'runs.outcome.deadline':
+    'This system has delays. A busy computer can make it miss a deadline, so a difference may not be the broker’s doing. Compare again to check.',
   'runs.outcome.unfinished':
     'A run ended before all of its messages had finished, so state and outputs may not be final.',
   'runs.outcome.same': 'Each service’s final state and outputs were the same on all three brokers.',

@@ -51,8 +51,7 @@ export default {
   'runs.compared': '브로커마다 같은 메시지 100개를 보낸 결과',
   'runs.comparedKilling': '브로커마다 같은 메시지 100개를 보내고 중간에 {name} 서비스를 강제 종료한 결과',
   'runs.pace': '시간을 줄이려고 서비스를 {pace}배속으로 실행했습니다.',
-  'runs.paceWithDelays':
-    '시간을 줄이려고 서비스를 {pace}배속으로 실행하고, 지연 시간도 그만큼 줄였습니다. 컴퓨터가 바쁘면 이 때문에 기한을 놓칠 수 있습니다.',
+  'runs.paceWithDelays': '시간을 줄이려고 서비스를 {pace}배속으로 실행하고, 지연 시간도 그만큼 줄였습니다.',
   'runs.delays': '브로커가 메시지를 지연하는 방법',
   'runs.delay.kafka':
     '지연 기능이 따로 없습니다. 레코드는 지연 토픽에서 기다리고, 그 토픽의 컨슈머가 때가 될 때까지 멈춰 있다가 복사해 보냅니다. 이 컨슈머가 강제 종료되면 더 늦어지거나 중복될 수 있습니다.',
@@ -61,15 +60,17 @@ export default {
   'runs.delay.activemq': '브로커의 스케줄러가 AMQ_SCHEDULED_DELAY 헤더에 적힌 시간 동안 메시지를 보관합니다.',
   'runs.outcome.title': '처리 결과',
   'runs.outcome.state': '{service}의 최종 state에서 키 {count}개가 다릅니다.',
-  'runs.outcome.output': '{service} 서비스가 {output}에 보낸 본문 중 {count}가지가 다릅니다.',
+  'runs.outcome.output': '{service} 서비스가 {output}에 보낸 메시지 중 {count}개는 일부 실행에만 있습니다.',
   'runs.outcome.baseline': '강제 종료 없이',
   'runs.outcome.baselineOn': '강제 종료 없는 {brokers}',
   'runs.outcome.noKey': '키 없음',
-  'runs.outcome.sent': '{count}번 보냄',
-  'runs.outcome.notSent': '보내지 않음',
+  'runs.outcome.sent': '이 메시지 {count}개',
+  'runs.outcome.notSent': '이 메시지 없음',
   'runs.outcome.more': '차이가 {count}가지 더 있습니다.',
   'runs.outcome.chance':
-    '예는 두 개까지 보여 줍니다. ID와 타임스탬프는 무시하지만, 그 밖에 시계나 난수를 쓰는 값은 실행할 때마다 다를 수 있습니다.',
+    '예시는 차이가 난 브로커마다 하나씩 보여 줍니다. ID와 타임스탬프는 무시하지만, 그 밖에 시계나 난수를 쓰는 값은 실행할 때마다 다를 수 있습니다.',
+  'runs.outcome.deadline':
+    '이 시스템은 메시지를 지연해서 보냅니다. 컴퓨터가 바쁘면 기한을 놓칠 수 있으므로, 아래의 차이는 브로커 때문이 아닐 수도 있습니다. 다시 비교해서 확인하세요.',
   'runs.outcome.unfinished': '메시지를 다 처리하기 전에 끝난 실행이 있어, state와 출력이 최종 결과가 아닐 수 있습니다.',
   'runs.outcome.same': '모든 서비스의 최종 state와 출력이 세 브로커에서 같습니다.',
   'runs.outcome.sameAsBaseline':

@@ -9,22 +9,33 @@ import { BROKER_NAMES } from '../../shell/broker.js'
 const SHOWN_MAX = 6
 const TEXT_CHARS = 120
 
-/** @param {string} text */
-const code = (text) => html`<code><bdi>${clipped(text, TEXT_CHARS) || '""'}</bdi></code>`
+/** JSON has no spaces, so it may wrap after a comma. @param {string} text */
+function code(text) {
+  const parts = (clipped(text, TEXT_CHARS) || '""').split(/(?<=,)/)
+  return html`<code><bdi>${parts.map((part) => html`${part}<wbr />`)}</bdi></code>`
+}
+
+/** @param {Run[]} runs */
+const hasAllBaselines = (runs) => runs.filter((run) => run.isBaseline).length === Object.keys(BROKER_NAMES).length
 
 /** @param {Run[]} runs all with the crash, or all without */
 function labelOf(runs) {
   const brokers = runs.map(({ broker }) => BROKER_NAMES[broker]).join(', ')
   if (!runs[0].isBaseline) return brokers
-  const isAll = runs.length === Object.keys(BROKER_NAMES).length
-  return isAll ? t('runs.outcome.baseline') : t('runs.outcome.baselineOn', { brokers })
+  return hasAllBaselines(runs) ? t('runs.outcome.baseline') : t('runs.outcome.baselineOn', { brokers })
 }
 
-/** The runs without the crash get rows of their own, below the others. @param {Example['values']} values */
+/**
+ * The runs without the crash get rows of their own, below the others.
+ * A broker that agrees with them all has no row, which would make it look safe.
+ * @param {Example['values']} values
+ */
 const rowsOf = (values) =>
   [false, true]
     .flatMap((isBaseline) =>
-      values.map(({ value, runs }) => ({ value, runs: runs.filter((run) => run.isBaseline === isBaseline) })),
+      values
+        .filter(({ runs }) => isBaseline || !hasAllBaselines(runs))
+        .map(({ value, runs }) => ({ value, runs: runs.filter((run) => run.isBaseline === isBaseline) })),
     )
     .filter(({ runs }) => runs.length)
 
@@ -62,15 +73,15 @@ function differenceView({ service, output, count, examples }) {
 
 /**
  * @param {Difference[]} differences
- * @param {boolean} hasBaseline
- * @param {boolean} isFinal
+ * @param {{ hasBaseline: boolean, hasDelays: boolean, isFinal: boolean }} facts
  */
-export function outcomesView(differences, hasBaseline, isFinal) {
+export function outcomesView(differences, { hasBaseline, hasDelays, isFinal }) {
   const same = hasBaseline ? t('runs.outcome.sameAsBaseline') : t('runs.outcome.same')
   const hidden = differences.length - SHOWN_MAX
   return html`<section data-outcomes>
     <h3>${t('runs.outcome.title')}</h3>
     ${isFinal ? '' : html`<p>${t('runs.outcome.unfinished')}</p>`}
+    ${hasDelays && differences.length ? html`<p class="hint-box">${t('runs.outcome.deadline')}</p>` : ''}
     ${differences.slice(0, SHOWN_MAX).map(differenceView)}
     ${hidden > 0 ? html`<p>${t('runs.outcome.more', { count: hidden })}</p>` : ''}
     ${differences.length ? html`<p class="hint">${t('runs.outcome.chance')}</p>` : ''}

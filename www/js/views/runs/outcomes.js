@@ -14,14 +14,13 @@ import { groupBy } from '../picture/queues/layout.js'
  * @property {number} endedAt
  * @typedef {{ key: string, values: { value: string | number | null, runs: Run[] }[] }} Example a value is the JSON of a key,
  *   null without the key, or how often a text was sent
- * @typedef {{ service: string, output: string | null, count: number, examples: Example[] }} Difference no output: of `state`
+ * @typedef {{ service: string, output: string | null, count: number, examples: Example[] }} Difference no output: of
+ *   `state`. It counts keys, or the messages that only some runs have sent
  */
 
-const EXAMPLES_MAX = 2
 /** A number so near to the present is taken for a time, in ms. */
 const NEAR_MS = 2 * 86_400_000
-const ID = /\b([\da-f]{8})(\.\d+)(-[\da-f]{12})?/g
-const TIME = /\b\d{13}\b|\b\d{4}-\d\d-\d\dT[\d:.]+Z/g
+const TIME = /(?<!\d)\d{13}(?!\d)|\d{4}-\d\d-\d\dT[\d:.]+Z/g
 
 /**
  * Replaces the ids and times, which differ in every run.
@@ -30,19 +29,16 @@ const TIME = /\b\d{13}\b|\b\d{4}-\d\d-\d\dT[\d:.]+Z/g
  * @param {string[]} names
  */
 function comparable(text, { series, endedAt }, names) {
-  return text
-    .replace(ID, (all, id, number, send) => {
-      const source = series.find(([own]) => own === id)
-      return source ? `${names[source[1]]}${number}${send ? '-…' : ''}` : all
-    })
-    .replace(TIME, (time) => (Math.abs((Number(time) || Date.parse(time)) - endedAt) < NEAR_MS ? '⏱' : time))
+  for (const [id, source] of series)
+    text = text.replace(new RegExp(`(?<=${id}\\.\\d+)-[\\da-f]{12}`, 'g'), '-…').replaceAll(id, () => names[source])
+  return text.replace(TIME, (time) => (Math.abs((Number(time) || Date.parse(time)) - endedAt) < NEAR_MS ? '⏱' : time))
 }
 
-/** The order in which a handler has set an object's fields says nothing. @param {string} json */
-const sorted = (json) =>
+/** The order in which a handler has set an object's fields says nothing. @param {string} json @param {(text: string) => string} plain */
+const sorted = (json, plain) =>
   JSON.stringify(JSON.parse(json), (_, value) =>
     value?.constructor === Object
-      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (plain(a) < plain(b) ? -1 : 1)))
       : value,
   )
 
@@ -64,7 +60,7 @@ function valuesOf({ state, sent }, output, plain) {
     [...rows].map(([key, all]) => [
       key,
       all
-        .map(({ json }) => plain(sorted(json)))
+        .map(({ json }) => plain(sorted(json, plain)))
         .sort()
         .join(', '),
     ]),
@@ -76,6 +72,26 @@ function valuesOf({ state, sent }, output, plain) {
  * @type {(runs: { counts: Balance }[], messages: number) => boolean}
  */
 export const areFinal = (runs, messages) => runs.every(({ counts }) => counts.sent >= messages && !counts.waiting)
+
+/**
+ * For each broker, the first example that its crash has changed, or else the first in which it stands alone.
+ * @param {Example[]} all
+ * @param {Run[]} runs
+ */
+function examplesOf(all, runs) {
+  const examples = runs.flatMap(({ broker }) => {
+    const isOwn = (/** @type {Run} */ run) => run.broker === broker
+    const changed = all.find(({ values }) => values.filter((one) => one.runs.some(isOwn)).length > 1)
+    return changed ?? all.find(({ values }) => values.some((one) => one.runs.every(isOwn))) ?? []
+  })
+  return [...new Set(examples)]
+}
+
+/** How many more of a text one run has sent than another. @param {Example} example */
+function spreadOf({ values }) {
+  const counts = values.map(({ value }) => Number(value))
+  return Math.max(...counts) - Math.min(...counts)
+}
 
 /**
  * @param {string[]} names of the services
@@ -93,8 +109,8 @@ export function outcomesOf(names, runs) {
         const groups = groupBy(runs, (run) => tables[runs.indexOf(run)].get(key) ?? (output === null ? null : 0))
         return groups.size > 1 ? { key, values: [...groups].map(([value, runs]) => ({ value, runs })) } : []
       })
-      const examples = differing.slice(0, EXAMPLES_MAX)
-      return differing.length ? { service, output, count: differing.length, examples } : []
+      const count = differing.reduce((sum, one) => sum + (output === null ? 1 : spreadOf(one)), 0)
+      return count ? { service, output, count, examples: examplesOf(differing, runs) } : []
     })
   })
 }

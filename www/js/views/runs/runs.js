@@ -159,7 +159,7 @@ function comparison(compared) {
     <ul>
       ${differencesOf(compared).map((text) => html`<li>${text}</li>`)} ${omissions}
     </ul>
-    ${outcomes ? outcomesView(outcomes, Boolean(killed), isFinal) : ''}
+    ${outcomes ? outcomesView(outcomes, { hasBaseline: Boolean(killed), hasDelays, isFinal }) : ''}
     ${
       hasDelays
         ? html`<section data-delays>
