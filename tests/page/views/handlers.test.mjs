@@ -85,6 +85,27 @@ test('a handler keeps its state, and its errors have their lines', { timeout: 12
     assert.deepEqual([counts.deadLettered, outputs[0].total, await stateOf(system, 'adder')], [1, 49, { sum: 1268 }])
   })
 
+  await t.test('a message counts as repeated if its service is killed while the handler runs', async () => {
+    const inputs = [{ name: 'slow' }]
+    const handler = [
+      'state.runs = (state.runs ?? 0) + 1',
+      "new BroadcastChannel('handler').postMessage(null)",
+      'for (const end = Date.now() + 500; Date.now() < end; );',
+    ].join('\n')
+    await system.put({ name: 'sleeper', inputs, handler, options: { sessionTimeout: 1000 } })
+    await system.allow('sleeper')
+    await page.evaluate(async (path) => {
+      const system = await (await import(path)).servicesOf('kafka')
+      globalThis.channel = new BroadcastChannel('handler')
+      globalThis.channel.addEventListener('message', () => system.crash('sleeper'), { once: true })
+    }, '/js/views/services/index.js')
+    await system.put({ name: 'one', outputs: inputs, count: 1 })
+    await becomes(() => stateOf(system, 'sleeper'), { runs: 1 })
+    await system.start('sleeper')
+    await becomes(() => stateOf(system, 'sleeper'), { runs: 2 })
+    await becomes(async () => (await system.counts()).repeated, 1)
+  })
+
   const [handler] = samplesOf('docs/start/systems.md')
   const [orders, outputs] = [[{ name: 'orders' }], [{ name: 'review' }, { name: 'approved' }]]
   await edit(page, 'kafka', { name: 'router', inputs: orders, outputs })

@@ -15,7 +15,8 @@ import { readsOf } from './topology.js'
  * @typedef {{ topic: string, partition: number, offset: number, label: string, order: number }} Arrival a record that a
  *   member got. `order` rises from one to the next
  * @typedef {import('../source/receipts.js').Receipt & { kind: 'delivered' }} Delivery
- * @typedef {{ post: ReturnType<typeof joinThread>, cut: (options: { leaveGroups: boolean }) => void, sizes: Map<string, number> }} Run
+ * @typedef {{ post: ReturnType<typeof joinThread>, cut: (options: { leaveGroups: boolean }) => void, sizes: Map<string, number>,
+ *   deciding: Promise<unknown> }} Run
  */
 
 /** The time in which an instance must stop before it is cut off, in ms. */
@@ -93,6 +94,7 @@ export class KafkaInstance {
       post: joinThread(threadOf(service), (message) => this.#heard(run, message)),
       cut: end,
       sizes: new Map(),
+      deciding: Promise.resolve(),
     }
     this.#run = run
     Object.assign(this, {
@@ -127,8 +129,10 @@ export class KafkaInstance {
   /** A member that has crashed stays in its group until its session times out. @param {'stopped' | 'crashed' | 'failed'} state */
   end(state) {
     if (!this.#run) return
-    this.#run.cut({ leaveGroups: state !== 'crashed' })
-    this.#run.post({ type: 'end' })
+    const { cut, deciding, post } = this.#run
+    cut({ leaveGroups: state !== 'crashed' })
+    // It must know of each message that its handler has run for, or the next run would not count as a repeat.
+    deciding.then(() => post({ type: 'end' }))
     this.#run = null
     if (state === 'crashed') this.#mark('crash')
     this.#stopped()
@@ -177,9 +181,8 @@ export class KafkaInstance {
       case 'receipt':
         return message.receipt.kind === 'delivered' && this.#arrive(message.receipt)
       case 'decide':
-        return this.#owner
-          .decide(message.calls)
-          .then((decisions) => run === this.#run && run.post({ type: 'decided', decisions }))
+        run.deciding = this.#owner.decide(message.calls).then((decisions) => run.post({ type: 'decided', decisions }))
+        return
       case 'attempted':
         return noteHandled(message.call, message.how)
       case 'figures':
