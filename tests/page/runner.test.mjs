@@ -5,6 +5,7 @@ import { setImmediate as idle } from 'node:timers/promises'
 import { checkService } from '../../www/js/services/check.js'
 import { delayOf, delayPlaceOf } from '../../www/js/services/delays.js'
 import { handledIn, noteHandled } from '../../www/js/services/handled.js'
+import { Outbox } from '../../www/js/services/outbox.js'
 import { Runner } from '../../www/js/services/runner.js'
 
 /** Gives a runner the messages a, b and c. */
@@ -59,6 +60,7 @@ test('results are stored side by side, and no message is acknowledged before its
 test('a handler waits for each result, unless a crash repeats many messages anyway', async () => {
   for (const settings of [
     { options: { commit: 'manual' } },
+    { options: { kind: 'share' } },
     { workMs: 1 },
     { broker: 'rabbitmq' },
     { broker: 'activemq' },
@@ -91,6 +93,21 @@ test('what a handler has decided during a stop is stored and acknowledged', asyn
   for (const { confirm } of seen.sends) confirm()
   await done
   assert.deepEqual([seen.settled, seen.interrupted], [[...'abc'], 0])
+})
+
+test('a second run keeps its own sends, and gets the unstored ones to other outputs', () => {
+  const outbox = new Outbox()
+  const call = { origin: 'a', outputs: ['paid', 'log'], isAhead: true }
+  const [paid, first, again] = [
+    { output: 'paid', value: 'order' },
+    { output: 'log', value: 'first' },
+    { output: 'log', value: 'again' },
+  ]
+  outbox.complete(call, [paid, first])
+  assert.deepEqual(outbox.complete(call, [again]), [again, paid])
+  outbox.remove(['a'])
+  assert.deepEqual(outbox.complete(call, []), [])
+  assert.throws(() => outbox.restore({ origin: 'a', sends: [{ ...paid, key: {} }] }), TypeError)
 })
 
 test('later messages wait for the retries of a failed one', async () => {

@@ -313,22 +313,25 @@ test('a handler that ignores duplicates loses no results in a crash or a reload'
     { count: 30, isReloaded: false },
     { count: 30, isReloaded: true },
     { count: 1, isReloaded: false },
+    { count: 2, isReloaded: false, isRenamed: true },
   ]
-  for (const [round, { count, isReloaded }] of rounds.entries()) {
+  for (const [round, { count, isReloaded, isRenamed }] of rounds.entries()) {
+    const before = await keysOf('reader')
     await system.put({ name: 'source', outputs: inputs, text: `${round}.{n}`, count, rate: 2000 })
     await becomes(async () => (await system.status('source')).isFinished, true)
     await page.evaluate(() => globalThis.tabmq.cluster.stop(3))
     await system.start('once')
-    await until('the handler has run ahead', async () => (await keysOf('once')) >= 30 * round + Math.min(2, count))
+    await until('the handler has run ahead', async () => (await keysOf('once')) >= before + Math.min(2, count))
     await system.crash('once')
-    assert.equal(await keysOf('reader'), 30 * round)
+    assert.equal(await keysOf('reader'), before)
     if (isReloaded) await page.reload().then(() => ready(page))
     else await page.evaluate(() => globalThis.tabmq.cluster.start(3))
-    const once = { ...(await system.get('once')), running: true }
-    await system.put({ ...once, outputs: [{ name: 'renamed' }] })
-    await until('it misses its output', async () => /“out” is not stored/.test((await system.status('once')).failure))
-    await system.put(once)
-    await becomes(() => keysOf('reader'), 30 * round + count)
+    const changes = isRenamed && { outputs: [{ name: 'renamed' }], retry: { delayMs: 1 } }
+    await system.put({ ...(await system.get('once')), ...changes, running: true })
+    if (isRenamed) {
+      await becomes(async () => (await system.status('once')).counts.deadLettered, count)
+      assert.match((await system.status('once')).failure, /“out”, which is no longer its output/)
+    } else await becomes(() => keysOf('reader'), before + count)
     await system.stop('once')
   }
   assert.doesNotMatch(await page.evaluate(() => localStorage['tabmq.clients/playground/kafka']), /"outbox"/)

@@ -106,27 +106,24 @@ export class Handler {
   async #run(calls, decisions) {
     const { Sandbox } = await import('./sandbox.js')
     if (!this.#text || this.needsConsent || this.#failed?.error.kind === 'syntax') return
-    const knownAt = calls.findIndex((call) => this.outbox.get(call))
-    if (knownAt === 0) return void decisions.push(this.#resend(calls[0]))
-    if (knownAt > 0) calls = calls.slice(0, knownAt)
+    // Only the last call of a turn may fail.
+    const strandedAt = calls.findIndex((call) => this.outbox.missingFor(call))
+    if (strandedAt >= 0) calls = calls.slice(0, strandedAt + 1)
     const sandbox = (this.#sandbox ??= new Sandbox(this.#text, [...this.state], (error) => this.fail(error)))
     // A later call of the same turn may have set a key again.
     const forgotten = this.#forgotten.splice(0).filter((key) => !this.state.has(key))
     await sandbox.ask({ calls, forgotten, delays: this.delays }, (answer) => {
       const call = calls.at(decisions.length)
-      if (call?.isAhead && answer.changes.length && !answer.error) this.outbox.add(call, answer.sends)
-      decisions.push(this.#take(call, answer))
+      decisions.push(this.#take(call, call && !answer.error ? this.#withUnstored(call, answer) : answer))
     })
     if (sandbox.isEnded && sandbox === this.#sandbox) this.#restart()
   }
 
-  /** @type {(call: Call) => Decision} */
-  #resend(call) {
-    const sends = this.outbox.get(call) ?? []
-    const name = sends.find(({ output }) => !call.outputs.includes(output))?.output
-    if (name === undefined) return sends
-    this.fail({ kind: 'refused', message: t('handler.error.unstored', { name }), line: null })
-    return 'held'
+  /** @type {(call: Call, answer: import('./sandbox.js').Answer) => import('./sandbox.js').Answer} */
+  #withUnstored(call, answer) {
+    const name = this.outbox.missingFor(call)
+    if (!name || answer.sends.length) return { ...answer, sends: this.outbox.complete(call, answer.sends) }
+    return { ...answer, error: { kind: 'refused', message: t('handler.error.unstored', { name }), line: null } }
   }
 
   /** @type {(call: Call | undefined, answer: import('./sandbox.js').Answer) => Decision} */
@@ -142,6 +139,7 @@ export class Handler {
     for (const { output, delay: ms } of error ? [] : sends)
       if (ms && !this.delays.some((one) => one.output === output && one.ms === ms)) this.delays.push({ output, ms })
     for (const [key, json] of changes) this.#put(key, json)
+    this.outbox.isSaved ||= changes.length > 0
     if (changes.length) this.#changed()
     this.hasSucceeded = true
     if (!error) return sends

@@ -1,5 +1,5 @@
-// What a handler has sent while it ran ahead of the broker, until it is stored. The state already has its effects, so a
-// second run after a crash could send nothing, as in a join. A message that comes again gets these sends instead.
+// What a handler has sent while it ran ahead of the broker, until it is stored. After a crash, it runs again with the state
+// that these messages have left, and may then send nothing, as in a join. The outbox adds what that run leaves out.
 /** @import { Call, Send } from './types.js' */
 import { remember } from './messages.js'
 
@@ -14,34 +14,35 @@ const isSend = ({ output, value, key = '', routingKey = '', delay = 0, headers =
 
 export class Outbox {
   /** By the origin of the message that has caused them. @type {Map<string, Send[]>} */ #sends = new Map()
+  /** It need not be, until the handler changes its state. */ isSaved = false
 
-  get size() {
-    return this.#sends.size
-  }
-
-  /** What to save. */
+  /** What to save, if anything. */
   get rows() {
-    return [...this.#sends].map(([origin, sends]) => ({ origin, sends }))
+    return this.isSaved && this.#sends.size ? [...this.#sends].map(([origin, sends]) => ({ origin, sends })) : undefined
   }
 
   /** @param {Record<string, unknown>} row one of `rows` */
   restore({ origin, sends }) {
     if (typeof origin !== 'string' || !Array.isArray(sends) || !sends.every(isSend)) throw new TypeError()
-    this.add({ origin }, sends)
+    this.#sends.set(origin, sends)
+    this.isSaved = true
   }
 
-  /** @type {(call: Pick<Call, 'origin'>, sends: Send[]) => void} */
-  add({ origin }, sends) {
-    if (origin && sends.length) remember(this.#sends, origin, sends, MESSAGES_MAX)
+  /** Adds the unstored sends to other outputs, and keeps them all. @type {(call: Call, sends: Send[]) => Send[]} */
+  complete({ origin, outputs, isAhead }, sends) {
+    const unused = outputs.filter((name) => !sends.some(({ output }) => output === name))
+    const all = [...sends, ...(this.#sends.get(origin) ?? []).filter(({ output }) => unused.includes(output))]
+    if (isAhead && all.length) remember(this.#sends, origin, all, MESSAGES_MAX)
+    return all
   }
 
-  /** @param {Call} call */
-  get({ origin = '' }) {
-    return this.#sends.get(origin)
+  /** An output of a message's unstored sends that the service no longer has. @param {Call} call */
+  missingFor({ origin, outputs }) {
+    return this.#sends.get(origin)?.find(({ output }) => !outputs.includes(output))?.output
   }
 
-  /** True if it had any of them. @param {string[]} origins */
+  /** True if `rows` has changed. @param {string[]} origins */
   remove(origins) {
-    return origins.filter((origin) => this.#sends.delete(origin)).length > 0
+    return origins.filter((origin) => this.#sends.delete(origin)).length > 0 && this.isSaved
   }
 }

@@ -184,7 +184,7 @@ export class Registry extends Notifier {
           service,
           instances: instances.map(({ name, isWanted }) => ({ name, isWanted })),
           ...(service.handler && { isAllowed: !handler?.needsConsent, state: system.stateOf(service.name).rows }),
-          ...(service.handler && handler?.outbox.size && { outbox: handler.outbox.rows }),
+          ...(service.handler && { outbox: handler?.outbox.rows }),
         }
       }),
     )

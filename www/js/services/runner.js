@@ -29,6 +29,7 @@ import { RUNAWAY, aliasOf, fill, sizeOf } from './model.js'
  * @typedef {object} Attempt one of a handler, which has decided
  * @property {'completed' | 'runaway' | 'failed' | 'held'} outcome
  * @property {Parcel[]} unsent
+ * @property {boolean} [isAhead] it began without a work time, and is finished even in a stop
  */
 
 /** An instance takes the messages for so much work at once, in ms. Timers are too coarse for each short one. */
@@ -78,7 +79,7 @@ export class Runner {
   /** Only where a crash repeats many messages anyway: all since Kafka's last automatic commit. */
   get #mayRunAhead() {
     const { workMs, failureRate, options } = this.service
-    return !workMs && !failureRate && 'commit' in options && options.commit === 'auto'
+    return !workMs && !failureRate && 'commit' in options && options.commit === 'auto' && options.kind !== 'share'
   }
 
   /** @param {Service} service */
@@ -248,6 +249,7 @@ export class Runner {
       // What it has decided before a stop is still sent, so that it need not run again.
       const attempts = (await this.#decide(isAhead ? rest : [rest[0]])).map(async ({ outcome, unsent }) => ({
         outcome,
+        isAhead,
         unsent: isAhead ? (await Promise.all(unsent.map(tryOnce))).flat() : unsent,
       }))
       for (const [at, message] of rest.splice(0, attempts.length).entries()) {
@@ -272,11 +274,7 @@ export class Runner {
       return [{ outcome: 'failed', unsent: [] }]
     }
     while (!this.isEnded && this.service.handler) {
-      const calls = messages.map((message) => ({
-        ...this.#callOf(message, retry ?? attemptOf(message)),
-        origin: retry ? '' : message.origin,
-        isAhead: this.#mayRunAhead,
-      }))
+      const calls = messages.map((message) => this.#callOf(message, retry ?? attemptOf(message)))
       const decisions = (await this.#adapter.decide(calls)).filter((one) => one !== 'held')
       if (decisions.length)
         return decisions.map((sends, at) => {
@@ -295,13 +293,13 @@ export class Runner {
    * @param {Incoming} message
    * @param {Attempt} attempt
    */
-  async #conclude(message, { outcome, unsent }) {
+  async #conclude(message, { outcome, unsent, isAhead }) {
     if (outcome === 'held') return this.complete([message]).then(() => true)
     const refused = await this.#forward(unsent)
     if (!refused) return true
-    await this.#wait(() => this.service.workMs)
+    if (!isAhead) await this.#wait(() => this.service.workMs)
     if (outcome === 'failed' || refused.size) return false
-    if (this.isEnded && !this.#mayRunAhead) return true
+    if (this.isEnded && !isAhead) return true
     this.report(outcome, [message])
     message.ack()
     return true
@@ -316,6 +314,8 @@ export class Runner {
       service: name,
       input: aliasOf(inputs[message.input]),
       outputs: outputs.map(aliasOf),
+      origin: message.origin,
+      isAhead: this.#mayRunAhead,
       traceparent: message.headers?.traceparent ?? '',
       id: idOf(message),
       key: asText(message.key),

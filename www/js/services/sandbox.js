@@ -210,7 +210,7 @@ function serve(scope, handle, max) {
     for (let isLast = false; !isLast;) {
       const answer = await answerTo(calls.shift(), data)
       // These sends are saved with the state (outbox.js).
-      if (answer.changes.length) room -= JSON.stringify(answer.sends).length
+      room -= JSON.stringify(answer.sends).length
       isLast = !calls.length || Boolean(answer.fault) || performance.now() > until || room < 0
       scope.postMessage({ ...answer, isLast })
     }

@@ -393,10 +393,9 @@ export interface Call {
   service: string
   input: string
   outputs: string[]
-  /** As in `Incoming`, but not in a retry. */
-  origin?: string
+  origin: Incoming['origin']
   /** What it sends is kept until it is stored (outbox.js). */
-  isAhead?: boolean
+  isAhead: boolean
   traceparent: string
   id: string
   key: string

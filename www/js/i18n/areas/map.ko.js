@@ -54,7 +54,7 @@ export default {
   'map.do.edit': '편집',
   'map.do.remove': '제거',
   'map.removeTitle': '{name} 서비스를 제거할까요?',
-  'map.removeDelayed': '지연된 메시지 {count}개는 같은 출력으로 보내는 다른 서비스가 생길 때까지 전달되지 않습니다.',
+  'map.removeDelayed': '지연된 메시지 {count}개는 출력이 같은 서비스가 실행 중이어야 전달됩니다.',
   'map.removeText': '서비스의 설정이 삭제됩니다. 이름이 있는 토픽과 큐는 남습니다.',
   'map.clear': '새 시스템',
   'map.clearTitle': '새 시스템을 시작할까요?',

@@ -56,8 +56,7 @@ export default {
   'handler.error.delays':
     'A handler can use {max} different delays, counted over all outputs, because each needs its own queue or topic. Round them to a few values.',
   'handler.error.delayed': 'For a delay, the output’s name can have at most {max} bytes.',
-  'handler.error.unstored':
-    'What it has sent to “{name}” is not stored yet. Add that output again, or empty its state.',
+  'handler.error.unstored': 'Before a crash, it sent a result to “{name}”, which is no longer its output.',
   'handler.error.stomp':
     'The STOMP client can’t carry {name}. Avoid NUL, backslashes, spaces at the ends, and colons or spaces in a header’s name.',
   'handler.error.headers':

@@ -54,8 +54,7 @@ export default {
   'handler.error.delays':
     '지연 시간마다 큐나 토픽이 따로 필요하므로, 핸들러는 모든 출력을 합쳐 지연 시간을 {max}가지까지 쓸 수 있습니다. 몇 가지 값으로 반올림하세요.',
   'handler.error.delayed': 'delay를 쓰려면 출력 이름이 {max}바이트 이하여야 합니다.',
-  'handler.error.unstored':
-    '“{name}”에 보낸 메시지가 아직 저장되지 않았습니다. 그 출력을 다시 추가하거나 state를 비우세요.',
+  'handler.error.unstored': '강제 종료 전에 “{name}”에 결과를 보냈지만, 그 출력이 이제 없습니다.',
   'handler.error.stomp':
     'STOMP 클라이언트가 전달할 수 없는 값입니다: {name}. NUL, 백슬래시, 앞뒤 공백, 헤더 이름 안의 콜론과 공백을 피하세요.',
   'handler.error.headers':
