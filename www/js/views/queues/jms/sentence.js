@@ -64,8 +64,9 @@ export class JmsSentence extends Sentence {
       theirs.length === readers.length &&
       theirs.every((one) => one.selector && one.active && !isFull(one) && !(group && one.groups))
     if (!isUnmatched) return rich('activemq.say.waits')
-    const key = properties.length ? 'activemq.say.unmatched' : 'activemq.say.unmatchedBare'
-    return rich(key, { properties: properties.join(', ') })
+    // The page adds that one by itself.
+    const own = properties.filter((one) => !one.startsWith('traceparent='))
+    return rich(own.length ? 'activemq.say.unmatched' : 'activemq.say.unmatchedBare', { properties: own.join(', ') })
   }
 
   /** True for a durable subscription without its subscriber. @param {string} queue */
