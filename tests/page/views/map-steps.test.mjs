@@ -17,7 +17,7 @@ function graphOf(services) {
   const graph = new Graph()
   for (const [name, { handler, ms }] of Object.entries(services)) {
     const own = { name, handler, inputs: [{ kind: 'topic', name: 'orders' }], outputs: [check], options: {} }
-    const status = { delays: ms ? [{ output: 'check', ms }] : [] }
+    const status = { delays: ms ? [{ output: 'check', ms }] : [], outputs: [{ byDelay: {} }] }
     graph.edge(Object.assign(graph.node({ kind: 'service', name }), { own, status }), graph.node(check))
   }
   return graph
