@@ -66,6 +66,15 @@ test('what needs the queue server or the registry says that it is being built, a
   await notice('pending.registry').waitFor()
   await send('tea')
   await says(page, 'tabmq-play', /latte.*\btea\b/)
+  // Reads that time out are made again, although the topic is quiet.
+  await page.evaluate(() => {
+    const { source } = Reflect.get(globalThis, 'tabmq')
+    const fetchBatches = source.fetchBatches.bind(source)
+    let failures = 6
+    source.fetchBatches = (request) => (failures-- > 0 ? Promise.reject(new Error('timeout')) : fetchBatches(request))
+  })
+  await send('chai')
+  await says(page, 'tabmq-play', /\bchai\b/)
   await visit(page, '#/records/drinks')
   await page.waitForSelector('.record-list')
   await finish('registry')

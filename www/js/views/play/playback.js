@@ -140,6 +140,8 @@ export class Playback {
       isReadable && lane.tail.read(Math.max(logStart, Math.min(end, lane.stored) - room, end - 2 * room), end)
     if (end > lane.taken) this.#store(lane, known, end, null, reading)
     else if (reading) reading.then((hasLearnt) => hasLearnt && this.#view.changed())
+    // On a quiet topic, nothing else would bring another read.
+    if (reading) reading.then(() => lane.tail.hasMissed && this.#view.changed(PATIENCE_MS))
     lane.waitingSince = logEnd > lane.taken ? lane.waitingSince || performance.now() : 0
     if (lane.waitingSince && performance.now() - lane.waitingSince >= PATIENCE_MS) lane.stored = lane.copied = logEnd
     else if (lane.waitingSince || isFlooded) this.#view.changed(PATIENCE_MS)

@@ -15,6 +15,7 @@ const DECODE_WAIT_MS = 1000
 export class Tail {
   /** By offset. @type {Map<number, Content>} */ contents = new Map()
   #isReading = false
+  /** The last read has failed, or found another under way. */ hasMissed = false
 
   /** @param {string} topic @param {number} partition */
   constructor(topic, partition) {
@@ -29,7 +30,9 @@ export class Tail {
   async read(from, to) {
     const { topic, partition, contents } = this
     // In the Lab a request would become part of the run.
-    if (this.#isReading || app.source.can('rewind')) return false
+    if (app.source.can('rewind')) return false
+    this.hasMissed = this.#isReading
+    if (this.#isReading) return false
     for (const offset of contents.keys()) if (offset < from) contents.delete(offset)
     const before = contents.size
     this.#isReading = true
@@ -48,6 +51,7 @@ export class Tail {
       }
     } catch {
       // The cells stay blank until the partition has a leader that answers.
+      this.hasMissed = true
     }
     this.#isReading = false
     return contents.size > before
