@@ -11,7 +11,8 @@
 //   ws.cjs      the npm package ws, for WebSockets in Node; loaded when the first one is opened
 //   amqplib.cjs   the npm package amqplib; loaded for a migration to RabbitMQ
 //   keystores.cjs   the npm packages jks-js and node-forge; loaded for a Java keystore
-//   amqp.js, amqp.inline.js, amqp.lazy.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
+//   amqp.js, amqp.inline.js, amqp.lazy.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`.
+//               amqp.lazy.js loads amqp.chunk.js on demand
 //   jobs.js and so on   `tabmq/jobs`; each imports the amqp file with the same ending. jobs.lazy.js loads jobs.js on demand
 //   registry.js and so on   `tabmq/registry`, in the same variants; registry-thread.js serves its port
 //   amqp-shims.js and amqp-plugin.js   let amqplib run in a page; kafkajs-shims.js and kafkajs-plugin.js do that for kafkajs
@@ -167,6 +168,7 @@ async function bundle(name, { format, texts = {}, source = name, node = false, c
       ? { splitting: true, outdir: out, entryNames: basename(name, '.js'), chunkNames }
       : { outfile: join(out, name) }),
     bundle: true,
+    external: ['./amqp.chunk.js'],
     // Node prints the line of an error that nobody catches.
     minify: !node,
     // The other bundles aren't minified, or mostly repeat the sources of these two.
@@ -224,17 +226,19 @@ const packed = async (name) => gzipped(await readFile(join(out, name))).toString
  * package and limits the initial bundle, so the wasm must be in a chunk.
  * @param {string} main the bundle without the wasm @param {string} prefix of the other files' names
  */
-async function writeLazyEntry(main, prefix) {
+async function writeLazyEntry(main, prefix, name = `${prefix}lazy.js`) {
   const entry = `import { _wasm } from './${main}'
 export * from './${main}'
 _wasm.load = async () => (await import('./${prefix}inline.js'))._wasm.load()
 `
-  await writeFile(join(out, `${prefix}lazy.js`), entry)
+  await writeFile(join(out, name), entry)
 }
 
 /** Angular warns of an initial bundle above 500 kB. */
-const LAZY_JOBS = `import './amqp.lazy.js'
-export const openJobs = async (...given) => (await import('./jobs.js')).openJobs(...given)
+const LAZY_JOBS = `export async function openJobs(...given) {
+  const [{ openJobs }] = await Promise.all([import('./jobs.js'), import('./amqp.chunk.js')])
+  return openJobs(...given)
+}
 `
 
 /** The default of Vite's `build.assetsInlineLimit`. Its query `?no-inline` would change the URL that service workers cache. */
@@ -271,7 +275,9 @@ async function bundleAmqp() {
   await bundle('amqp.js', { format: 'esm', texts: having(script) })
   const inline = { ...having(script, await packed('queues_bg.wasm')), 'file-urls.js': NO_FILES }
   await bundle('amqp.inline.js', { format: 'esm', source: 'amqp.js', texts: inline })
-  await writeLazyEntry('amqp.js', 'amqp.')
+  await writeLazyEntry('amqp.js', 'amqp.', 'amqp.chunk.js')
+  const onFirstUse = { 'amqp-import.js': "export const importAmqp = () => import('./amqp.chunk.js')" }
+  await bundle('amqp.lazy.js', { format: 'esm', source: 'amqp-lazy.js', texts: onFirstUse })
   const thread = await bundle('amqp-thread.js', { format: 'iife', source: 'node/amqp-worker.js', node: true })
   const inNode = {
     source: 'node/amqp.js',

@@ -8,13 +8,14 @@ import { fromRoot, openChromium, startSite, temporaryProfile } from '../support/
 
 const contents = `
   import { createCluster } from 'tabmq'
-  import { openQueues } from 'tabmq/amqp'
+  import { openQueues, webSocketFactory } from 'tabmq/amqp'
   import { openJobs } from 'tabmq/jobs'
   import { openRegistry } from 'tabmq/registry'
   export async function open() {
     const cluster = await createCluster()
     await openJobs(cluster, 'uploads')
     await openRegistry(cluster)
+    await new Promise((onopen, onerror) => Object.assign(webSocketFactory(cluster)(), { onopen, onerror }))
     return cluster.role + ' ' + (await openQueues(cluster)).state
   }`
 
