@@ -1,9 +1,9 @@
 // tabmq/amqp for Angular, which limits the initial bundle: all but the sockets is loaded on first use.
-import { importAmqp } from './platform/amqp-import.js'
 import { stompSockets } from './amqp/index.js'
+import { importAmqp } from './platform/index.js'
 
-/** @param {unknown} cluster @param {unknown} [options] */
-export const openQueues = async (cluster, options) => (await importAmqp()).openQueues(cluster, options)
+/** @param {unknown[]} given */
+export const openQueues = async (...given) => Reflect.apply((await importAmqp()).openQueues, undefined, given)
 
 /** @param {unknown} source @param {unknown} [options] */
 export const webSocketFactory = (source, options = {}) => stompSockets(source, options, openQueues)

@@ -155,12 +155,14 @@ test('what a handler gets wrong fails its attempt', { timeout: 120_000 }, async 
       const active = services(page, 'activemq')
       const long = 'x'.repeat(201)
       const [inputs, outputs] = [['in'], ['out', long]].map((names) => names.map((name) => ({ kind: 'queue', name })))
-      for (const [at, [handler, expected]] of [
+      /** @type {[string, RegExp][]} */
+      const cases = [
         ["send('out', 'x', { headers: { 'app:user': 'ann' } })", /can’t carry {"app:user":"ann"}/],
         [String.raw`send('out', 'x', { headers: { path: 'C:\\new' } })`, /can’t carry {"path"/],
         [String.raw`send('out', 'x', { key: 'a\0b' })`, /can’t carry "a.u0000b"/],
         [`send('${long}', 'x', { delay: 1 })`, /at most 200 bytes/],
-      ].entries()) {
+      ]
+      for (const [at, [handler, expected]] of cases.entries()) {
         await active.put({ name: 'odd', inputs, outputs, handler, workMs: 0, retry: { retries: 0 } })
         await active.allow('odd')
         await active.put({ name: 'source', outputs: inputs, count: 1 })

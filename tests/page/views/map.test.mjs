@@ -302,10 +302,10 @@ test('the arrows of delays flow, and a waiting place leaves with its delay', { t
     { name: 'shop', rate: 5, outputs: topic('orders') },
     { name: 'desk', inputs: topic('orders'), outputs: topic('replies'), handler },
   ])
-  for (const [broker, kind, arrows, label] of [
-    ['kafka', 'topic', 5, /^after 1 sec$/],
-    ['activemq', 'queue', 3, /^some in 1 sec$/],
-    ['rabbitmq', 'queue', 5, /^TTL 1 sec$/],
+  for (const { broker, kind, arrows, label } of [
+    { broker: 'kafka', kind: 'topic', arrows: 5, label: /^after 1 sec$/ },
+    { broker: 'activemq', kind: 'queue', arrows: 3, label: /^some in 1 sec$/ },
+    { broker: 'rabbitmq', kind: 'queue', arrows: 5, label: /^TTL 1 sec$/ },
   ]) {
     await switchTo(page, broker)
     await page.waitForSelector(card(`${kind}:orders`))
