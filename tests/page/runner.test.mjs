@@ -5,6 +5,7 @@ import { setImmediate as idle } from 'node:timers/promises'
 import { checkService } from '../../www/js/services/check.js'
 import { delayOf, delayPlaceOf } from '../../www/js/services/delays.js'
 import { handledIn, noteHandled } from '../../www/js/services/handled.js'
+import { sentAtOf } from '../../www/js/services/messages.js'
 import { Outbox } from '../../www/js/services/outbox.js'
 import { Runner } from '../../www/js/services/runner.js'
 
@@ -108,6 +109,14 @@ test('a second run keeps its own sends, and gets the unstored ones to other outp
   outbox.remove(['a'])
   assert.deepEqual(outbox.complete(call, []), [])
   assert.throws(() => outbox.restore({ origin: 'a', sends: [{ ...paid, key: {} }] }), TypeError)
+})
+
+test('a time of sending that is no date is ignored', () => {
+  const times = ['1700000000000', '1e20', 'Infinity', 'soon', undefined]
+  assert.deepEqual(
+    times.map((tabmq_sent_at) => sentAtOf({ tabmq_sent_at })),
+    [1_700_000_000_000, 0, 0, 0, 0],
+  )
 })
 
 test('later messages wait for the retries of a failed one', async () => {

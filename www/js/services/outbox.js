@@ -14,7 +14,7 @@ const isSend = ({ output, value, key = '', routingKey = '', delay = 0, headers =
 
 export class Outbox {
   /** By the origin of the message that has caused them. @type {Map<string, Send[]>} */ #sends = new Map()
-  /** It need not be, until the handler changes its state. */ isSaved = false
+  /** Only a handler that changes its state needs its outbox after a reload. */ isSaved = false
 
   /** What to save, if anything. */
   get rows() {
