@@ -315,9 +315,12 @@ test('the arrows of delays flow, and a waiting place leaves with its delay', { t
     await picture(page, `map-flows-${broker}.png`)
     if (broker !== 'kafka') continue
     await page.click(`${card('service:desk')} .map-face`)
-    await page.click('.map-dock [data-do=remove]')
-    await says(page, 'dialog', /It has \d+ delayed message/)
-    await page.keyboard.press('Escape')
+    for (const button of ['.map-dock [data-do=remove]', '[data-do=clear]']) {
+      await page.click(button)
+      await says(page, 'dialog', /can deliver the \d+ delayed message/)
+      await page.keyboard.press('Escape')
+      await page.waitForSelector('dialog', { state: 'detached' })
+    }
   }
   await page.click(`${card('service:desk')} .map-face`)
   await page.click('.map-dock [data-do=edit]')
@@ -455,7 +458,7 @@ test('the map of an app shows what is lost, and keeps a stopped service in one p
   await says(page, '[data-sentence]', /Give each service its own client id/)
   await admin.setOffsets({ groupId: 'late', topic: 'old', partitions: [{ partition: 0, offset: '5' }] })
   await admin.deleteTopicRecords({ topic: 'old', partitions: [{ partition: 0, offset: '100' }] })
-  await says(page, '[data-sentence]', /^95 messages are lost.*before late had committed/)
+  await says(page, '[data-sentence]', /^95 messages are lost.*before late had finished/)
   await says(page, `${card('topic:old')} [data-backlog]`, /^0$/)
 
   const connection = await amqplib.connect(String(addresses.amqpUrl), { clientProperties: { connection_name: 'web' } })

@@ -55,7 +55,7 @@ export default {
   'map.do.remove': 'Remove',
   'map.removeTitle': 'Remove {name}?',
   'map.removeDelayed':
-    'It has {count} delayed {count:message|messages}, which only a running service with the same output can deliver.',
+    'Only a running service with the same output can deliver the {count} delayed {count:message|messages}.',
   'map.removeText': 'Its settings are deleted. Named topics and queues stay.',
   'map.clear': 'New system',
   'map.clearTitle': 'Start a new system?',

@@ -23,10 +23,16 @@ const edit = ({ broker, vhost }, service) => editService({ broker, vhost, servic
 /** @param {Services} services */
 export const addService = (services) => edit(services, {})
 
-/** False if the user declines. @param {Services} services */
-export async function clear(services) {
-  const action = t('map.clear')
-  if (!(await confirm({ title: t('map.clearTitle'), text: t('map.clearText'), action, danger: true }))) return false
+/** On Kafka, the sender itself moves its delayed messages on. @type {(text: string, places: Node[]) => string} */
+function withDelayed(text, places) {
+  const count = sum(places.map(({ kind, delayMs, backlog }) => (kind === 'topic' && delayMs && backlog?.count) || 0))
+  return count ? `${text} ${t('map.removeDelayed', { count })}` : text
+}
+
+/** False if the user declines. @param {Services} services @param {import('./graph.js').Graph} graph */
+export async function clear(services, graph) {
+  const [action, text] = [t('map.clear'), withDelayed(t('map.clearText'), [...graph.nodes.values()])]
+  if (!(await confirm({ title: t('map.clearTitle'), text, action, danger: true }))) return false
   await attempt(action, () => Promise.all(services.list().map(({ name }) => services.remove(name))))
   services.resetCounts()
   return true
@@ -113,9 +119,8 @@ export function controls(services, node, own) {
   /** @param {number} by */
   const scale = (by) => () => attempt(t('map.instances'), () => services.scale(name, instances + by))
   const remove = async () => {
-    // On Kafka, the sender itself moves its delayed messages on.
-    const count = sum(node.outs.map(({ to }) => (to.kind === 'topic' && to.delayMs && to.backlog?.count) || 0))
-    const text = [t('map.removeText'), ...(count ? [t('map.removeDelayed', { count })] : [])].join(' ')
+    const outputs = node.outs.map(({ to }) => to)
+    const text = withDelayed(t('map.removeText'), outputs)
     const question = { title: t('map.removeTitle', { name }), text, action: t('map.do.remove') }
     if (await confirm({ ...question, danger: true })) await call('remove')()
   }

@@ -331,7 +331,7 @@ class SystemMap extends View {
 
   /** @param {import('../../services/types.js').Services} services @param {string[]} vhosts */
   async #clear(services, vhosts) {
-    if (!(await clear(services))) return
+    if (!(await clear(services, this.#graph))) return
     this.#endWalk()
     if (this.broker !== 'rabbitmq' || !app.isPlayground) return
     // The old exchanges and bindings would stay on the map.
