@@ -5,7 +5,7 @@ import { setImmediate as idle } from 'node:timers/promises'
 import { checkService } from '../../www/js/services/check.js'
 import { delayOf, delayPlaceOf } from '../../www/js/services/delays.js'
 import { handledIn, noteHandled } from '../../www/js/services/handled.js'
-import { sentAtOf } from '../../www/js/services/messages.js'
+import { sendIdsOf, sentAtOf } from '../../www/js/services/messages.js'
 import { Outbox } from '../../www/js/services/outbox.js'
 import { Runner } from '../../www/js/services/runner.js'
 
@@ -96,19 +96,28 @@ test('what a handler has decided during a stop is stored and acknowledged', asyn
   assert.deepEqual([seen.settled, seen.interrupted], [[...'abc'], 0])
 })
 
-test('a second run keeps its own sends, and gets the unstored ones to other outputs', () => {
+test('a second run keeps its own sends, and gets the unstored ones that it leaves out', () => {
   const outbox = new Outbox()
-  const call = { origin: 'a', outputs: ['paid', 'log'], isAhead: true }
-  const [paid, first, again] = [
-    { output: 'paid', value: 'order' },
-    { output: 'log', value: 'first' },
-    { output: 'log', value: 'again' },
-  ]
-  outbox.complete(call, [paid, first])
-  assert.deepEqual(outbox.complete(call, [again]), [again, paid])
+  const call = { origin: 'a', sendId: 's', outputs: ['out', 'log'], isAhead: true }
+  const [item, total] = ['item', 'total'].map((value) => ({ output: 'out', value }))
+  const [first, again] = ['first', 'again'].map((value) => ({ output: 'log', value }))
+  outbox.complete(call, [item, total, first])
+  const ids = sendIdsOf(call, [item, total, first])
+  const sends = outbox.complete(call, [item, again])
+  assert.deepEqual(
+    sends.map(({ value, tried }) => [value, tried?.sendId]),
+    [
+      ['total', ids[1]],
+      ['first', ids[2]],
+      ['item', undefined],
+      ['again', undefined],
+    ],
+  )
   outbox.remove(['a'])
   assert.deepEqual(outbox.complete(call, []), [])
-  assert.throws(() => outbox.restore({ origin: 'a', sends: [{ ...paid, key: {} }] }), TypeError)
+  outbox.restore({ origin: 'a', sends: [sends[0]] })
+  for (const damage of [{ key: {} }, { tried: undefined }, { delay: -1 }])
+    assert.throws(() => outbox.restore({ origin: 'a', sends: [{ ...sends[0], ...damage }] }), TypeError)
 })
 
 test('a time of sending that is no date is ignored', () => {

@@ -339,6 +339,40 @@ test('a handler that ignores duplicates loses no results in a crash or a reload'
   assert.doesNotMatch(await page.evaluate(() => localStorage['tabmq.clients/playground/kafka']), /"outbox"/)
 })
 
+test('results that a crash has left unconfirmed are stored once', { timeout: 120_000 }, async (t) => {
+  const page = await open(t, { view: 'transactions', oneBroker: true })
+  const system = services(page)
+  const [inputs, outputs] = [[{ name: 'in' }], [{ name: 'out' }]]
+  const options = { partitions: 2, sessionTimeout: 1000 }
+  const handler = `if (state[message.text] && message.text.startsWith('0')) throw new Error('a duplicate')
+if (state[message.text]) return
+state[message.text] = 1
+send('out', message.text + ' now')
+send('out', message.text + ' later', { delay: 100 })`
+  await system.put({ name: 'once', inputs, outputs, handler, running: false, options })
+  await system.put({ name: 'reader', inputs: outputs, handler: 'state[message.text] = 1' })
+  for (const name of ['once', 'reader']) await system.allow(name)
+  const read = async () => (await system.stateOf('reader')).rows.length
+
+  for (const [round, isReloaded] of [false, true].entries()) {
+    await system.put({ name: 'source', outputs: inputs, text: `${round}.{n}`, count: 30, rate: 2000 })
+    await becomes(async () => (await system.status('source')).isFinished, true)
+    const fault = await page.evaluateHandle(() =>
+      globalThis.tabmq.cluster.injectFault({ api: 'Produce', topic: 'out', delayMs: 20_000, count: 'always' }),
+    )
+    await system.start('once')
+    await until('some are stored, but not confirmed', async () => (await read()) > 60 * round)
+    await system.crash('once')
+    await fault.evaluate((one) => one.clear())
+    if (isReloaded) await page.reload().then(() => ready(page))
+    await system.start('once')
+    await becomes(read, 60 * (round + 1))
+    await system.stop('once')
+    const ends = await page.evaluate(() => globalThis.tabmq.admin.fetchTopicOffsets('out'))
+    assert.equal(Number(ends[0].high) + Number(ends[1].high), 60 * (round + 1))
+  }
+})
+
 test('a handler without outputs pauses while its dead-letter queue is replaced', async (t) => {
   const page = await open(t, { view: 'rabbitmq/play', oneBroker: true })
   const system = services(page, 'rabbitmq')

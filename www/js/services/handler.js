@@ -114,7 +114,9 @@ export class Handler {
     const forgotten = this.#forgotten.splice(0).filter((key) => !this.state.has(key))
     await sandbox.ask({ calls, forgotten, delays: this.delays }, (answer) => {
       const call = calls.at(decisions.length)
-      decisions.push(this.#take(call, call && !answer.error ? this.#withUnstored(call, answer) : answer))
+      decisions.push(
+        this.#take(call, call && answer.error?.kind !== 'syntax' ? this.#withUnstored(call, answer) : answer),
+      )
     })
     if (sandbox.isEnded && sandbox === this.#sandbox) this.#restart()
   }
@@ -122,8 +124,14 @@ export class Handler {
   /** @type {(call: Call, answer: import('./sandbox.js').Answer) => import('./sandbox.js').Answer} */
   #withUnstored(call, answer) {
     const name = this.outbox.missingFor(call)
-    if (!name || answer.sends.length) return { ...answer, sends: this.outbox.complete(call, answer.sends) }
-    return { ...answer, error: { kind: 'refused', message: t('handler.error.unstored', { name }), line: null } }
+    const own = answer.error ? [] : answer.sends
+    if (name && !own.length)
+      return { ...answer, error: { kind: 'refused', message: t('handler.error.unstored', { name }), line: null } }
+    const sends = this.outbox.complete(call, own)
+    if (!answer.error || !sends.length) return { ...answer, sends }
+    // The run before the crash has succeeded, and a dead letter would lose its results.
+    this.fail(answer.error)
+    return { ...answer, sends, error: null }
   }
 
   /** @type {(call: Call | undefined, answer: import('./sandbox.js').Answer) => Decision} */

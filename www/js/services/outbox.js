@@ -1,16 +1,15 @@
 // What a handler has sent while it ran ahead of the broker, until it is stored. After a crash, it runs again with the state
 // that these messages have left, and may then send nothing, as in a join. The outbox adds what that run leaves out.
 /** @import { Call, Send } from './types.js' */
-import { remember } from './messages.js'
+import { remember, sendIdsOf } from './messages.js'
 
 /** Messages that never come again, as after a purge, make room for later ones. */
 const MESSAGES_MAX = 1000
 
 /** @param {Send} send */
-const isSend = ({ output, value, key = '', routingKey = '', delay = 0, headers = {} }) =>
-  [output, value, key, routingKey, ...Object.values(headers)].every((one) => typeof one === 'string') &&
-  Number.isInteger(delay) &&
-  delay >= 0
+const isSend = ({ output, value, key = '', routingKey = '', delay = 0, headers = {}, tried }) =>
+  [output, value, key, routingKey, tried?.sendId, ...Object.values(headers)].every((one) => typeof one === 'string') &&
+  [delay, tried?.at, tried?.index].every((one) => Number.isSafeInteger(one) && Number(one) >= 0)
 
 export class Outbox {
   /** By the origin of the message that has caused them. @type {Map<string, Send[]>} */ #sends = new Map()
@@ -28,12 +27,19 @@ export class Outbox {
     this.isSaved = true
   }
 
-  /** Adds the unstored sends to other outputs, and keeps them all. @type {(call: Call, sends: Send[]) => Send[]} */
-  complete({ origin, outputs, isAhead }, sends) {
-    const unused = outputs.filter((name) => !sends.some(({ output }) => output === name))
-    const all = [...sends, ...(this.#sends.get(origin) ?? []).filter(({ output }) => unused.includes(output))]
-    if (isAhead && all.length) remember(this.#sends, origin, all, MESSAGES_MAX)
-    return all
+  /** Adds the sends of earlier runs that are not among these, and keeps them all. @type {(call: Call, sends: Send[]) => Send[]} */
+  complete(call, sends) {
+    const { origin, outputs, isAhead } = call
+    const kept = sendIdsOf(call, sends).map((sendId, index) => ({
+      ...sends[index],
+      tried: { at: Date.now(), index, sendId },
+    }))
+    const added = (this.#sends.get(origin) ?? []).filter(
+      ({ output, value, tried }) =>
+        outputs.includes(output) && !kept.some((one) => one.tried.sendId === tried?.sendId && one.value === value),
+    )
+    if (isAhead && added.length + kept.length) remember(this.#sends, origin, [...added, ...kept], MESSAGES_MAX)
+    return [...added, ...sends]
   }
 
   /** An output of a message's unstored sends that the service no longer has. @param {Call} call */

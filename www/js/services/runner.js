@@ -23,7 +23,8 @@ import { RUNAWAY, aliasOf, fill, sizeOf } from './model.js'
  * @typedef {import('./types.js').Service} Service
  * @typedef {import('./types.js').Incoming} Incoming
  * @typedef {import('./types.js').Outgoing} Outgoing
- * @typedef {{ message: Outgoing, cause?: Incoming, index: number }} Result index: which of its cause's results it is
+ * @typedef {{ message: Outgoing, cause?: Incoming, index: number, isStored?: boolean }} Result index: which of its cause's
+ *   results it is
  * @typedef {{ output: number, results: Result[] }} Parcel what is sent at once, to one output and with one delay
  * @typedef {import('./types.js').Call} Call
  * @typedef {object} Attempt one of a handler, which has decided
@@ -332,14 +333,18 @@ export class Runner {
   #chosen(cause, call, sends) {
     const { outputs } = this.service
     const n = ++this.#results
-    const sendIds = sendIdsOf(call, sends)
+    // The outbox puts its own first.
+    const added = sends.filter(({ tried }) => tried).length
+    const sendIds = sendIdsOf(call, sends.slice(added))
     /** @type {Map<string, Parcel>} */ const parcels = new Map()
     for (const [at, place] of outputs.entries())
-      for (const [index, { output, value, key, routingKey, delay, headers }] of sends.entries()) {
+      for (const [position, send] of sends.entries()) {
+        const { output, value, key, routingKey, delay, headers, tried, isStored } = send
         // Outputs to one exchange differ only in their routing keys.
         const isTwin = routingKey !== undefined && outputs.findIndex((one) => one.name === place.name) < at
         if (output !== aliasOf(place) || isTwin) continue
-        const result = resultOf(this.service, cause, n, sendIds[index])
+        const index = tried?.index ?? position - added
+        const result = resultOf(this.service, cause, n, tried?.sendId ?? sendIds[index])
         const message = {
           ...result,
           // A body that is passed on keeps its bytes.
@@ -351,7 +356,7 @@ export class Runner {
         }
         const parcel = parcels.get(`${at} ${delay}`) ?? { output: at, results: [] }
         parcels.set(`${at} ${delay}`, parcel)
-        parcel.results.push({ message, cause, index: index * outputs.length + at })
+        parcel.results.push({ message, cause, index: index * outputs.length + at, isStored })
       }
     return [...parcels.values()]
   }
@@ -414,8 +419,9 @@ export class Runner {
       if (!(await this.#persist(() => this.#send(output, own).catch(refuse)))) return false
       if (reason === null) return true
       if (own.every(({ cause }) => cause === own[0].cause)) {
-        refused.add(own[0].cause)
-        this.#adapter.report({ type: 'refused', reason })
+        const [{ cause }] = own
+        refused.add(cause)
+        this.#adapter.report({ type: 'refused', reason, origins: cause ? [cause.origin] : [] })
         return true
       }
       // Kafka refuses a whole batch, and doesn't say for which message.
@@ -432,11 +438,8 @@ export class Runner {
     const place = this.service.outputs[output]
     if (!place || !results.length) return
     const { delay = 0 } = results[0].message
-    await this.#adapter.send(
-      place,
-      results.map(({ message }) => message),
-      delay,
-    )
+    const unsent = results.filter(({ isStored }) => !isStored).map(({ message }) => message)
+    if (unsent.length) await this.#adapter.send(place, unsent, delay)
     // Only a comparison has a seed, and reads the bodies.
     const hasText = this.#adapter.seed() !== null
     const copies = results.flatMap((result) => copiesOf(result, hasText))

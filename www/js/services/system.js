@@ -307,10 +307,10 @@ export class System {
         changed: () => this.registry.save(),
         report: (report) => {
           const { tally, handler } = entry
-          if (report.type === 'refused') return handler.fail({ kind: 'unstored', message: report.reason, line: null })
-          handler.hasSucceeded ||= report.type === 'completed'
           if ('origins' in report && report.type !== 'interrupted' && handler.outbox.remove(report.origins))
             this.registry.saveSoon()
+          if (report.type === 'refused') return handler.fail({ kind: 'unstored', message: report.reason, line: null })
+          handler.hasSucceeded ||= report.type === 'completed'
           tally.add(report)
           this.#experiment.listen?.(instance.service, report)
           this.#accounts.add({ report, tally, service: instance.service, subscriptions: instance.reads })

@@ -385,7 +385,7 @@ export type Report =
   | { type: 'stored'; count: number; output: number; delay: number; copies: Copy[] }
   | { type: 'sent'; count: number; ids: string[] }
   | { type: 'failed'; count: number }
-  | { type: 'refused'; reason: string }
+  | { type: 'refused'; reason: string; origins: string[] }
 
 /** One attempt on a message. From `id` on, these are the fields of a handler's `message`. */
 export interface Call {
@@ -414,6 +414,10 @@ export interface Send {
   routingKey?: string
   delay?: number
   headers?: Record<string, string>
+  /** Only of one that the outbox has added: its time in ms, its place among the handler's sends, and its id. */
+  tried?: { at: number; index: number; sendId: string }
+  /** That attempt has reached the broker. */
+  isStored?: boolean
 }
 
 /** An attempt, as handled.js keeps it. Long texts are cut, and so are the lists, whose full lengths are the counts. */

@@ -61,7 +61,7 @@ export class KafkaAdapter {
     this.#relays = new Relays(this.#kafka, service, {
       send: (topic, records) => this.#send(topic, records),
       hindered,
-      refused: (reason) => tell({ type: 'report', report: { type: 'refused', reason } }),
+      refused: (reason) => tell({ type: 'report', report: { type: 'refused', reason, origins: [] } }),
     })
     this.#runner = new Runner(service, {
       broker: 'kafka',

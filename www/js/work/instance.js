@@ -7,6 +7,7 @@ import { noteHandled } from '../services/handled.js'
 import { isActive, isLight, isSource } from '../services/model.js'
 import { mark } from '../state/lag.js'
 import { memberSpec } from './specs.js'
+import { markStored } from './stored.js'
 import { joinThread } from './threads.js'
 import { readsOf } from './topology.js'
 
@@ -181,7 +182,10 @@ export class KafkaInstance {
       case 'receipt':
         return message.receipt.kind === 'delivered' && this.#arrive(message.receipt)
       case 'decide':
-        run.deciding = this.#owner.decide(message.calls).then((decisions) => run.post({ type: 'decided', decisions }))
+        run.deciding = this.#owner
+          .decide(message.calls)
+          .then(markStored)
+          .then((decisions) => run.post({ type: 'decided', decisions }))
         return
       case 'attempted':
         return noteHandled(message.call, message.how)
