@@ -56,7 +56,7 @@ export default {
     await ch.consume('q')
     const queues = await until('the counts are there', async () => {
       const { body } = await api('GET', `queues/${vhost}`)
-      return body[0].messages_unacknowledged === 1 && body[1].consumers === 0 && body
+      return body[0].messages_unacknowledged === 1 && body[0].consumers === 1 && body[1].consumers === 0 && body
     })
     const fields =
       'name vhost type durable auto_delete exclusive messages messages_ready messages_unacknowledged consumers'
