@@ -92,11 +92,14 @@ export default {
     await ch.bind('late', 'x', '')
     await bindAll(ch, 'amq.fanout', { behind: '' })
     await ch.do('ExchangeBind', { source: 'x', destination: 'amq.fanout' })
+    // RabbitMQ confirms a binding before the history has arrived.
+    for (const queue of ['late', 'behind']) await ch.has(queue, 3)
     await drainAll(ch, ['early', 'late'])
     await ch.drain('behind', true)
     await ch.exchange('default', 'x-recent-history')
     for (const key of KEYS) ch.publish('default', '', key)
     await bindAll(ch, 'default', { last: '' })
+    await ch.has('last', 20)
     await ch.count('last')
   },
   async "a JMS topic exchange routes by the selectors of RabbitMQ's JMS client"({ ch, log }) {
