@@ -371,6 +371,38 @@ send('out', message.text + ' later', { delay: 100 })`
     const ends = await page.evaluate(() => globalThis.tabmq.admin.fetchTopicOffsets('out'))
     assert.equal(Number(ends[0].high) + Number(ends[1].high), 60 * (round + 1))
   }
+
+  await t.test('so is another value that a second run has sent with the same id', async () => {
+    const handler = "state.runs = (state.runs ?? 0) + 1\nif (state.runs < 3) send('out', 'run ' + state.runs)"
+    await system.put({ name: 'twice', inputs: [{ name: 'single' }], outputs, handler, running: false, options })
+    await system.allow('twice')
+    await system.put({ name: 'source', outputs: [{ name: 'single' }], count: 1 })
+    for (const [at, effect] of [{ delayMs: 20_000 }, { error: 'NOT_ENOUGH_REPLICAS' }].entries()) {
+      const fault = await page.evaluateHandle(
+        (effect) => globalThis.tabmq.cluster.injectFault({ api: 'Produce', topic: 'out', count: 'always', ...effect }),
+        effect,
+      )
+      await system.start('twice')
+      await becomes(async () => (await system.stateOf('twice')).rows[0]?.json, String(at + 1))
+      await becomes(read, 121)
+      await system.crash('twice')
+      await fault.evaluate((one) => one.clear())
+    }
+    await system.start('twice')
+    await becomes(read, 122)
+  })
+
+  await t.test('a retry does not send again what Kafka has refused', async () => {
+    const handler = "send('out', message.attempt === 1 ? 'refused' : 'second attempt')"
+    await page.evaluate(() => {
+      globalThis.tabmq.cluster.injectFault({ api: 'Produce', topic: 'out', error: 'INVALID_RECORD', count: 2 })
+    })
+    await system.put({ name: 'retrier', inputs: [{ name: 'single' }], outputs, handler, retry: { delayMs: 1 } })
+    await system.allow('retrier')
+    await becomes(async () => (await system.status('retrier')).counts.completed, 1)
+    assert.equal((await system.status('retrier')).outputs[0].total, 1)
+    await becomes(read, 123)
+  })
 })
 
 test('a handler without outputs pauses while its dead-letter queue is replaced', async (t) => {

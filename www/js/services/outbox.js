@@ -11,6 +11,9 @@ const isSend = ({ output, value, key = '', routingKey = '', delay = 0, headers =
   [output, value, key, routingKey, tried?.sendId, ...Object.values(headers)].every((one) => typeof one === 'string') &&
   [delay, tried?.at, tried?.index].every((one) => Number.isSafeInteger(one) && Number(one) >= 0)
 
+/** A second run may give another value the same id. @type {(sendId: string | undefined, value: string) => string} */
+export const identityOf = (sendId, value) => `${sendId} ${value}`
+
 export class Outbox {
   /** By the origin of the message that has caused them. @type {Map<string, Send[]>} */ #sends = new Map()
   /** Only a handler that changes its state needs its outbox after a reload. */ isSaved = false
@@ -34,9 +37,9 @@ export class Outbox {
       ...sends[index],
       tried: { at: Date.now(), index, sendId },
     }))
+    const repeated = new Set(kept.map(({ tried, value }) => identityOf(tried.sendId, value)))
     const added = (this.#sends.get(origin) ?? []).filter(
-      ({ output, value, tried }) =>
-        outputs.includes(output) && !kept.some((one) => one.tried.sendId === tried?.sendId && one.value === value),
+      ({ output, value, tried }) => outputs.includes(output) && !repeated.has(identityOf(tried?.sendId, value)),
     )
     if (isAhead && added.length + kept.length) remember(this.#sends, origin, [...added, ...kept], MESSAGES_MAX)
     return [...added, ...sends]

@@ -2,7 +2,8 @@
 /** @import { Decision, Send } from '../services/types.js' */
 import { app } from '../app.js'
 import { delayPlaceOf } from '../services/delays.js'
-import { stampOf } from '../services/messages.js'
+import { asText, stampOf } from '../services/messages.js'
+import { identityOf } from '../services/outbox.js'
 
 /** What is not found by then is sent again: better twice than never. */
 const SEARCH_MS = 5000
@@ -15,8 +16,8 @@ const topicOf = ({ output, delay }) =>
   (delay && delayPlaceOf('kafka', { kind: 'topic', name: output }, delay)?.name) || output
 
 /**
- * Reads a topic from that time on, and takes the send ids that it has out of `missing`.
- * @type {(topic: string, time: number, missing: Set<string | undefined>) => Promise<void>}
+ * Reads a topic from that time on, and takes the sends that it has out of `missing`.
+ * @type {(topic: string, time: number, missing: Set<string>) => Promise<void>}
  */
 async function search(topic, time, missing) {
   const { decodeBatches } = await import('../../sdk/index.js')
@@ -27,8 +28,8 @@ async function search(topic, time, missing) {
       const batches = decodeBatches(
         (await app.source.fetchBatches({ topic, partition, offset, maxBytes: READ_BYTES })).bytes,
       )
-      for (const { headers } of batches.flatMap(({ messages }) => messages))
-        missing.delete(stampOf(headers).tabmq_send_id)
+      for (const { headers, value } of batches.flatMap(({ messages }) => messages))
+        missing.delete(identityOf(stampOf(headers).tabmq_send_id, asText(value)))
       offset = (batches.at(-1)?.lastOffset ?? Infinity) + 1
     }
   }
@@ -39,11 +40,11 @@ export async function markStored(decisions) {
   const unsure = decisions.flatMap((sends) => (typeof sends === 'string' ? [] : sends.filter(({ tried }) => tried)))
   const searches = [...new Set(unsure.map(topicOf))].map(async (topic) => {
     const sends = unsure.filter((send) => topicOf(send) === topic)
-    const missing = new Set(sends.map(({ tried }) => tried?.sendId))
+    const missing = new Set(sends.map(({ tried, value }) => identityOf(tried?.sendId, value)))
     const since = Math.min(...sends.map(({ tried }) => tried?.at ?? Infinity)) - SKEW_MS
     const timeout = new Promise((resolve) => setTimeout(resolve, SEARCH_MS))
     await Promise.race([search(topic, since, missing), timeout]).catch(() => {})
-    for (const send of sends) send.isStored ||= !missing.has(send.tried?.sendId)
+    for (const send of sends) send.isStored ||= !missing.has(identityOf(send.tried?.sendId, send.value))
     // This ends a search that has timed out.
     missing.clear()
   })
