@@ -104,7 +104,7 @@ test("a service's dead letters return to its input on each broker", async (t) =>
     await submit(page)
   }
   for (const [broker, retries, address, retry] of /** @type {const} */ ([
-    ['kafka', 1, '#/records?topic=kafka-1.dlq', () => page.click('.virtual-row').then(resendFirst)],
+    ['kafka', 1, '#/records?topic=kafka-1.dlq', () => page.click('.virtual-row .record-row').then(resendFirst)],
     ['rabbitmq', 1, '#/queues/rabbitmq-1.dlq?vhost=play', retryAll],
     ['rabbitmq', 0, '#/queues/rabbitmq-0.dlq?vhost=play', retryAll],
     ['rabbitmq', 2, '#/queues/rabbitmq-2.dlq?vhost=play', () => pick(page, 'queue', 'message').then(resendFirst)],

@@ -367,7 +367,7 @@ test(
     await says(page, '.records-list h2', /1 record found/)
     await says(page, '[data-note=save]', /^$/)
     assert.equal(await page.$('tabmq-record'), null, 'offset 100 is not among what was found')
-    await page.click('.virtual-row')
+    await page.click('.virtual-row .record-row')
     await says(page, 'tabmq-record h2', /offset 42/)
     // All records are in the first list: the one that is open stays, and is in sight.
     await page.click('[data-do=browse]')

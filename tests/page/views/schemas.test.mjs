@@ -78,7 +78,7 @@ test('a learner registers and changes a schema, and sends, finds and resends its
   await search(page, 'filter', `value.id = ${LONG}`)
   await page.reload()
   await says(page, '.records-list h2', /^1 record found/)
-  await page.click('.virtual-row')
+  await page.click('.virtual-row .record-row')
   await page.click('[data-do=resend]')
   const json = await page.inputValue('dialog [name=value]')
   await picture(page, 'schema-resend.png')
