@@ -353,6 +353,10 @@ send('out', message.text + ' later', { delay: 100 })`
   await system.put({ name: 'reader', inputs: outputs, handler: 'state[message.text] = 1' })
   for (const name of ['once', 'reader']) await system.allow(name)
   const read = async () => (await system.stateOf('reader')).rows.length
+  async function stored() {
+    const ends = await page.evaluate(() => globalThis.tabmq.admin.fetchTopicOffsets('out'))
+    return Number(ends[0].high) + Number(ends[1].high)
+  }
 
   for (const [round, isReloaded] of [false, true].entries()) {
     await system.put({ name: 'source', outputs: inputs, text: `${round}.{n}`, count: 30, rate: 2000 })
@@ -368,12 +372,12 @@ send('out', message.text + ' later', { delay: 100 })`
     await system.start('once')
     await becomes(read, 60 * (round + 1))
     await system.stop('once')
-    const ends = await page.evaluate(() => globalThis.tabmq.admin.fetchTopicOffsets('out'))
-    assert.equal(Number(ends[0].high) + Number(ends[1].high), 60 * (round + 1))
+    assert.equal(await stored(), 60 * (round + 1))
   }
 
   await t.test('so is another value that a second run has sent with the same id', async () => {
-    const handler = "state.runs = (state.runs ?? 0) + 1\nif (state.runs < 3) send('out', 'run ' + state.runs)"
+    // The topic has U+FFFD in place of half an emoji.
+    const handler = "state.runs = (state.runs ?? 0) + 1\nif (state.runs < 3) send('out', '😀'[0] + state.runs)"
     await system.put({ name: 'twice', inputs: [{ name: 'single' }], outputs, handler, running: false, options })
     await system.allow('twice')
     await system.put({ name: 'source', outputs: [{ name: 'single' }], count: 1 })
@@ -390,6 +394,8 @@ send('out', message.text + ' later', { delay: 100 })`
     }
     await system.start('twice')
     await becomes(read, 122)
+    await system.stop('twice')
+    assert.equal(await stored(), 122)
   })
 
   await t.test('a retry does not send again what Kafka has refused', async () => {

@@ -11,8 +11,11 @@ const isSend = ({ output, value, key = '', routingKey = '', delay = 0, headers =
   [output, value, key, routingKey, tried?.sendId, ...Object.values(headers)].every((one) => typeof one === 'string') &&
   [delay, tried?.at, tried?.index].every((one) => Number.isSafeInteger(one) && Number(one) >= 0)
 
-/** A second run may give another value the same id. @type {(sendId: string | undefined, value: string) => string} */
-export const identityOf = (sendId, value) => `${sendId} ${value}`
+/**
+ * A second run may give another value the same id. A topic has U+FFFD in place of a lone surrogate.
+ * @type {(sendId: string | undefined, value: string) => string}
+ */
+export const identityOf = (sendId, value) => `${sendId} ${value.replace(/\p{Cs}/gu, '\ufffd')}`
 
 export class Outbox {
   /** By the origin of the message that has caused them. @type {Map<string, Send[]>} */ #sends = new Map()
