@@ -86,6 +86,7 @@ impl Producer {
     /// True if all records of the call are in batches.
     fn place_call(&mut self, now: Instant, id: CallId, blocked: &mut SortedSet<TopicName>) -> bool {
         let Some(mut call) = self.sends.remove(&id) else { return true };
+        let is_first_attempt = !self.deadlines.contains(&(call.deadline, id));
         let mut left = VecDeque::new();
         while let Some(mut unplaced) = call.unplaced.pop_front() {
             let topic = &unplaced.topic;
@@ -101,12 +102,16 @@ impl Producer {
                 },
                 None => None,
             };
+            let is_known = usable.is_some();
             let usable = usable.filter(|count| {
                 now >= call.taken_at + NEW_PARTITION_WAIT
                     || unplaced.records.iter().all(|record| record.partition < Some(*count))
             });
-            if usable.is_none() {
-                self.net.refresh_soon(now);
+            match usable {
+                // The metadata is older than the call, and the partition may be new.
+                None if is_known && is_first_attempt => self.net.refresh(now),
+                None => self.net.refresh_soon(now),
+                Some(_) => {}
             }
             let is_blocked = blocked.contains(topic) || self.recreated.contains(topic);
             if let Some(partitions) = usable.filter(|_| !is_blocked) {
