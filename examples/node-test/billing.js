@@ -9,7 +9,7 @@ export async function startBilling(brokers) {
   // By default a client gives up after 5 tries, often before Kafka has replaced a crashed broker.
   const retry = { retries: 100, maxRetryTime: 1000 }
   const producer = kafka.producer({ retry })
-  const consumer = kafka.consumer({ groupId: 'billing', retry, maxWaitTimeInMs: 100 })
+  const consumer = kafka.consumer({ groupId: 'billing', retry })
   await Promise.all([producer.connect(), consumer.connect()])
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
   await consumer.run({

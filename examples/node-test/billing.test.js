@@ -13,9 +13,11 @@ before(async () => {
     'num.partitions': 3,
     // The leader of this one partition coordinates all groups.
     'offsets.topic.num.partitions': 1,
+    // A crashed broker is noticed after one second instead of nine.
+    'broker.session.timeout.ms': 1000,
+    'broker.heartbeat.interval.ms': 200,
   }
-  // The profile `lab` has short timeouts: a crashed leader is replaced within a second instead of ten.
-  cluster = await createCluster({ brokers: 3, profile: 'lab', config })
+  cluster = await createCluster({ brokers: 3, profile: 'test', config })
   // Addresses like those of any other Kafka: the service does not know that this is a test.
   brokers = await cluster.listen()
 })

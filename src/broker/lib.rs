@@ -42,6 +42,7 @@ mod senders;
 mod shares;
 mod shutdown;
 mod sleep;
+mod test_profile;
 #[cfg(test)]
 mod tests;
 mod trimming;
@@ -63,6 +64,7 @@ pub use progress::{Probe, Progress, progress};
 pub use senders::Sender;
 pub use tabmq_replica::Trim;
 pub use trimming::{LogList, end_delays, list_logs, trim_logs};
+pub use test_profile::{TEST_PROFILE_CONFIGS, use_test_profile};
 
 use tabmq_base::coded::Coded;
 use tabmq_base::config::BrokerConfig;
@@ -251,6 +253,7 @@ pub struct Broker {
     probes: progress::Probes,
     quotas: Quotas,
     faults: Faults,
+    test_profile: Option<test_profile::TestProfile>,
     /// The controller that the other parts of this broker were last informed of.
     known_controller: Option<BrokerId>,
     /// Topics that a client's Metadata request named, and that are being created.
@@ -335,6 +338,7 @@ impl Broker {
             probes: progress::Probes::default(),
             quotas: Quotas::default(),
             faults: Faults::default(),
+            test_profile: None,
             known_controller: None,
             creating: SortedSet::new(),
             stopped: false,
@@ -565,9 +569,10 @@ impl Broker {
             self.forwarder.tick(turn, controller);
             self.producer_ids.tick(turn, &self.config, controller, epoch);
             self.finish_shutdown(now);
+            let has_resumed = self.tick_test_profile(now);
             let came_back = self.carry_out(now);
             let has_served = self.release_propagated(now) | self.serve_deferred(now);
-            if !self.serve_waiting(now) && !came_back && !has_served {
+            if !self.serve_waiting(now) && !came_back && !has_served && !has_resumed {
                 break;
             }
         }
@@ -641,6 +646,7 @@ impl Broker {
 
     /// Passes a reply to the sender of the request.
     fn answer(&mut self, now: Instant, token: ReplyToken, reply: Reply) {
+        let Some(reply) = self.reply_in_test_profile(now, token, reply) else { return };
         if let Some(senders) = &mut self.senders {
             senders.answered(&self.image, token, &reply);
         }
@@ -732,6 +738,7 @@ impl Broker {
             self.markers.next_deadline(),
             self.shares.next_deadline(),
             self.faults.next_deadline(),
+            self.test_profile_deadline(),
         ]
         .into_iter()
         .fold(None, earliest)
