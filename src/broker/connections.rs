@@ -10,7 +10,7 @@
 //! - another request of the connection is being served. Produces are served together: their responses are small, and their
 //!   writes share a storage transaction;
 //! - a Produce waits for the transaction coordinator, and the next one could overtake it;
-//! - a request waits for metadata (`deferred`);
+//! - a request is deferred (`deferred`);
 //! - more than `SEND_BUFFER_BYTES` of responses wait for the client to take them (hosts report this with `Input::Taken`);
 //! - the client is throttled because it exceeded its quota;
 //! - the host holds the clients (`held_clients`).

@@ -15,7 +15,7 @@ use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
 
 use super::log_queries::LogQuery;
-use super::propagation::{Propagation, is_awaited_request};
+use super::propagation::{Propagation, waits_for_propagation};
 use super::{Asked, Broker};
 
 const NOT_CONTROLLER: &str = "This broker is not the active controller.";
@@ -106,7 +106,7 @@ impl Broker {
 
     /// Serves a request for the active controller. Brokers learn of a new leader before its controller is active, and
     /// would back off if it refused them. So their registrations and heartbeats wait here.
-    pub(super) fn serve_or_keep_early(&mut self, asked: Asked, request: ControllerRequest) {
+    pub(super) fn serve_when_active(&mut self, asked: Asked, request: ControllerRequest) {
         let sender = match &request {
             ControllerRequest::BrokerRegistration(request) => Some(BrokerId(request.broker_id.0)),
             ControllerRequest::BrokerHeartbeat(request) => Some(BrokerId(request.broker_id.0)),
@@ -117,16 +117,13 @@ impl Broker {
 
         let now = asked.now;
         if let Some(replaced) = self.control.early.insert(sender, EarlyRequest { asked, request }) {
-            // It is refused: it may come from an incarnation that has ended.
+            // The older request may come from an incarnation that has ended. An inactive controller refuses it.
             self.decide(Asked { now, ..replaced.asked }, replaced.request);
         }
     }
 
-    /// Activates the controller if it has waited only for the replay. Then serves the requests that came early, or
-    /// refuses them if the leadership has ended.
+    /// Serves the requests that came before the controller was active, or refuses them if the leadership has ended.
     pub(super) fn serve_early_requests(&mut self, now: Instant) {
-        self.follow_quorum(now);
-        self.tick_controller(now);
         if self.quorum.is_leader() && !self.control.is_active() {
             return;
         }
@@ -159,9 +156,9 @@ impl Broker {
             self.control.propagation.replayed.insert(broker, offset);
         }
         let user = self.user_of(token);
-        let is_awaited = is_awaited_request(&request);
+        let must_propagate = waits_for_propagation(&request);
         let decision = self.control.controller.serve_user(&user, request, moment);
-        let token = if is_awaited { self.after_propagation(token, &decision.records) } else { token };
+        let token = if must_propagate { self.after_propagation(token, &decision.records) } else { token };
         self.commit(now, Some((token, refusal)), decision);
     }
 

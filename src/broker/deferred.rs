@@ -1,19 +1,22 @@
-//! Lets a request wait for what this broker is about to have, instead of refusing it: its sender would back off.
+//! Lets a request wait for what this broker is about to have, instead of refusing it, because its sender would back off.
 //!
-//! | a request | waits until |
-//! |---|---|
-//! | asks for metadata, or names a partition or leader that this broker does not know | the metadata records that have reached this broker are replayed |
-//! | causes the creation of a topic | all brokers have the topic (`propagation`), or its creation has failed |
-//! | initializes a transactional producer | the coordinator has loaded its partition, and has a producer id |
-//! | initializes a transactional producer, or ends its transaction | the markers of its last transaction are written |
-//! | joins or describes a group, or fetches its offsets | the coordinator has loaded its partition |
+//! | a request | waits until | whose |
+//! |---|---|---|
+//! | asks for metadata, or names a partition or leader that this broker does not know | the metadata records that have reached this broker are replayed | anyone's |
+//! | causes the creation of a topic | all brokers have the topic (`propagation`), or its creation has failed | some clients' |
+//! | initializes a transactional producer | the coordinator has loaded its partition, and has a producer id | some clients' |
+//! | goes on with a transactional producer | the markers of its last transaction are written | some clients' |
+//! | joins or describes a group, or fetches its offsets | the coordinator has loaded its partition | some clients' |
 //!
-//! All but the first apply only to tabmq's own clients. Others get the errors that they expect of Kafka. After `WAIT_MAX`, a
-//! request is served with what there is. Nothing waits while the quorum has no leader.
+//! "Some clients" are tabmq's own, and all in the profile `test`. The others get the errors that they expect of Kafka.
+//!
+//! Each wait has a limit, after which the request is served with what there is. No request begins to wait while the quorum has
+//! no leader.
 
 use std::collections::VecDeque;
 
 use tabmq_base::config::KeyType;
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{Offset, PartitionIndex, TopicId, TopicName, Uuid};
 use tabmq_controller::PartitionState;
@@ -27,136 +30,184 @@ use tabmq_quorum::Starting;
 use super::connections::Conn;
 use super::{Asked, Broker};
 
-/// Well below the shortest timeout of a client's or a follower's request.
-const WAIT_MAX: Duration = Duration::from_millis(200);
+/// It is short, because a follower's fetch of all its partitions waits if one of them is new.
+const REPLAY_WAIT_MAX: Duration = Duration::from_millis(200);
+/// Both waits together stay below the 2 seconds after which tabmq's clients give up a request for metadata.
+const READY_WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// The requests that wait, oldest first. It has no `Debug`, because they may contain keys.
+/// The requests that wait, in their order on each connection. It has no `Debug`, because they may contain keys.
 #[derive(Clone, Default)]
-pub(super) struct DeferredRequests(VecDeque<Deferred>);
+pub(super) struct DeferredRequests(SortedMap<Conn, VecDeque<Deferred>>);
 
 #[derive(Clone)]
 struct Deferred {
     asked: Asked,
-    conn: Conn,
     body: AnyRequest,
-    awaited: Awaited,
+    wait: Wait,
     deadline: Instant,
 }
 
-#[derive(Clone, Default)]
-struct Awaited {
-    /// The end of the metadata records that must be replayed.
-    metadata_end: Offset,
-    /// The topics that are being created.
-    topics: Vec<TopicName>,
-    /// The transactional id whose coordinator must be ready.
-    transactional_id: Option<String>,
-    /// The transactional id whose markers must be written.
-    markers_of: Option<String>,
-    /// The group whose coordinator must have loaded it.
-    group: Option<String>,
+/// What a request waits for. After `Replay`, it may wait for one of the others.
+#[derive(Clone)]
+enum Wait {
+    /// The replay of the metadata log up to this offset.
+    Replay(Offset),
+    /// The creation of these topics.
+    Topics(Vec<TopicName>),
+    /// The coordinator of this group.
+    Group(String),
+    /// The coordinator of this transactional id, and the end of its last transaction.
+    Producer(String),
+    /// The end of this transactional id's last transaction.
+    Markers(String),
 }
 
 impl DeferredRequests {
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        self.0.front().map(|deferred| deferred.deadline)
-    }
-
-    /// Takes the controller's reply to the creation of `topics`. No request waits any longer for those that it refused.
-    pub(super) fn creation_ended(&mut self, topics: &[TopicName], reply: &Reply) {
-        let results = match reply {
-            Reply::Response(Response::CreateTopics(response)) => response.topics.as_slice(),
-            _ => &[],
-        };
-        let exists = |topic: &TopicName| {
-            let result = results.iter().find(|result| result.name.as_str() == topic.as_str());
-            result
-                .is_some_and(|result| [0, ErrorCode::TopicAlreadyExists.code()].contains(&result.error_code))
-        };
-        for deferred in &mut self.0 {
-            deferred.awaited.topics.retain(|topic| !topics.contains(topic) || exists(topic));
-        }
+        self.0.values().filter_map(|queue| Some(queue.front()?.deadline)).min()
     }
 }
 
 impl Broker {
-    /// Serves a request that needs no controller, now or when its wait is over.
-    pub(super) fn serve_or_defer(&mut self, asked: Asked, mut body: AnyRequest) {
-        let Some(conn) = self.conn_of(asked.token) else { return self.serve_here(asked, body) };
-        let awaited = match &mut body {
-            Frozen(request) if self.quorum.hears_leader() => self.awaited_by(&asked, conn, request),
-            _ => Awaited::default(),
-        };
+    /// Serves a request of a connection, when this broker has replayed the metadata that it may need.
+    pub(super) fn serve_after_replay(&mut self, conn: Conn, asked: Asked, body: AnyRequest) {
+        let known_end = self.quorum.known_end_offset();
+        let is_ahead = self.replayed < known_end
+            && self.quorum.hears_leader()
+            && matches!(&body, Frozen(request) if self.needs_newest_metadata(request));
         // A follower has two fetches in flight, and its session needs them in order.
-        let follows_another = self.deferred.0.iter().any(|deferred| deferred.conn == conn);
-        if !follows_another && self.has_come(&awaited) {
-            return self.serve_here(asked, body);
+        if !is_ahead && !self.deferred.0.contains_key(&conn) {
+            return self.serve_replayed(conn, asked, body);
         }
 
-        self.connections.hold(conn, true);
-        let deadline = asked.now + WAIT_MAX;
-        self.deferred.0.push_back(Deferred { asked, conn, body, awaited, deadline });
+        let wait = Wait::Replay(if is_ahead { known_end } else { Offset::ZERO });
+        let deadline = asked.now + REPLAY_WAIT_MAX;
+        self.deferred_of(conn).push_back(Deferred { asked, body, wait, deadline });
+    }
+
+    /// Serves a client's request that needs no controller, when its topics and its coordinator are ready.
+    pub(super) fn serve_when_ready(&mut self, conn: Conn, asked: Asked, body: AnyRequest) {
+        let may_wait = self.test_profile.is_some() || self.connections.is_own_client(conn);
+        let wait = match &body {
+            Frozen(request) if may_wait && self.quorum.hears_leader() => self.begin_wait(&asked, request),
+            _ => None,
+        };
+        let Some(wait) = wait.filter(|wait| !self.is_over(wait)) else {
+            return self.serve_here(asked, body);
+        };
+
+        // Whatever else waits on this connection has come later.
+        let deadline = asked.now + READY_WAIT_MAX;
+        self.deferred_of(conn).push_front(Deferred { asked, body, wait, deadline });
     }
 
     /// Serves the requests whose wait is over. Returns false if there was none.
     pub(super) fn serve_deferred(&mut self, now: Instant) -> bool {
-        let mut has_served = false;
-        for deferred in std::mem::take(&mut self.deferred.0) {
-            let follows_another = self.deferred.0.iter().any(|earlier| earlier.conn == deferred.conn);
-            if follows_another || (now < deferred.deadline && !self.has_come(&deferred.awaited)) {
-                self.deferred.0.push_back(deferred);
-                continue;
-            }
-            self.connections.hold(deferred.conn, false);
-            self.serve_here(Asked { now, ..deferred.asked }, deferred.body);
-            has_served = true;
-        }
-        has_served
+        self.resume_deferred(now, |broker, _, deferred| {
+            deferred.deadline <= now || broker.is_over(&deferred.wait)
+        })
     }
 
-    /// Also begins the creations that the request would wait for.
-    fn awaited_by(&mut self, asked: &Asked, conn: Conn, request: &mut Request) -> Awaited {
-        let mut awaited = Awaited::default();
-        let known_end = self.quorum.known_end_offset();
-        if self.replayed < known_end && self.needs_newest_metadata(request) {
-            awaited.metadata_end = known_end;
-        }
-        if !self.connections.is_own_client(conn) {
-            return awaited;
+    /// Serves all waiting requests of clients with what there is.
+    pub(super) fn end_waits_of_clients(&mut self, now: Instant) {
+        self.resume_deferred(now, |_, conn, _| matches!(conn, Conn::Client(_)));
+    }
+
+    /// Takes the controller's reply to an automatic creation of `topics`.
+    pub(super) fn creation_ended(&mut self, now: Instant, topics: &[TopicName], reply: &Reply) {
+        for topic in topics.iter().filter(|topic| exists_after(reply, topic)) {
+            self.creating.remove(topic);
         }
 
-        match request {
-            Request::Metadata(request) => awaited.topics = self.create_named_topics(asked, request),
+        // The refused topics are still in `creating`, so the requests that are served here don't create them again.
+        let is_refused = |topic: &TopicName| topics.contains(topic) && self.creating.contains(topic);
+        for deferred in self.deferred.0.values_mut().flatten() {
+            if let Wait::Topics(awaited) = &mut deferred.wait {
+                awaited.retain(|topic| !is_refused(topic));
+            }
+        }
+        self.serve_deferred(now);
+
+        for topic in topics {
+            self.creating.remove(topic);
+        }
+    }
+
+    /// The queue of a connection, whose further requests are held back from now on.
+    fn deferred_of(&mut self, conn: Conn) -> &mut VecDeque<Deferred> {
+        self.connections.hold(conn, true);
+        self.deferred.0.entry(conn).or_default()
+    }
+
+    /// Serves the first request of each connection for as long as it `is_due`. Returns false if none was.
+    fn resume_deferred(&mut self, now: Instant, is_due: impl Fn(&Self, Conn, &Deferred) -> bool) -> bool {
+        let mut has_resumed = false;
+        let conns: Vec<Conn> = self.deferred.0.keys().copied().collect();
+        for conn in conns {
+            while self.first_deferred(conn).is_some_and(|deferred| is_due(self, conn, deferred)) {
+                self.resume_first(now, conn);
+                has_resumed = true;
+            }
+        }
+        has_resumed
+    }
+
+    fn first_deferred(&self, conn: Conn) -> Option<&Deferred> {
+        self.deferred.0.get(&conn)?.front()
+    }
+
+    fn resume_first(&mut self, now: Instant, conn: Conn) {
+        let Some(queue) = self.deferred.0.get_mut(&conn) else { return };
+        let Some(Deferred { asked, body, wait, .. }) = queue.pop_front() else { return };
+        if queue.is_empty() {
+            self.deferred.0.remove(&conn);
+            self.connections.hold(conn, false);
+        }
+
+        let asked = Asked { now, ..asked };
+        match wait {
+            Wait::Replay(_) => self.serve_replayed(conn, asked, body),
+            _ => self.serve_here(asked, body),
+        }
+    }
+
+    /// What a request needs besides the replay. Begins the creations that it would wait for.
+    fn begin_wait(&mut self, asked: &Asked, request: &Request) -> Option<Wait> {
+        let wait = match request {
+            Request::Metadata(request) => Wait::Topics(self.create_named_topics(asked, request)),
             Request::FindCoordinator(request) => {
-                awaited.topics.extend(self.create_coordinators_topic(asked.now, request.key_type));
+                Wait::Topics(vec![self.create_coordinators_topic(asked.now, request.key_type)?])
             }
             Request::ShareFetch(request) if request.share_session_epoch == 0 => {
-                awaited.topics.extend(self.create_coordinators_topic(asked.now, KeyType::Share as i8));
+                Wait::Topics(vec![self.create_coordinators_topic(asked.now, KeyType::Share as i8)?])
             }
             Request::InitProducerId(request) => {
-                awaited.transactional_id = request.transactional_id.as_ref().map(|id| id.to_string());
-                awaited.markers_of = awaited.transactional_id.clone();
+                Wait::Producer(request.transactional_id.as_ref()?.to_string())
             }
-            Request::EndTxn(request) => awaited.markers_of = Some(request.transactional_id.to_string()),
-            request => awaited.group = group_of(request).map(str::to_owned),
-        }
-        awaited
+            Request::AddPartitionsToTxn(request) => {
+                Wait::Markers(request.v3_and_below_transactional_id.to_string())
+            }
+            Request::AddOffsetsToTxn(request) => Wait::Markers(request.transactional_id.to_string()),
+            Request::EndTxn(request) => Wait::Markers(request.transactional_id.to_string()),
+            request => Wait::Group(group_of(request)?.to_owned()),
+        };
+        Some(wait)
     }
 
-    fn has_come(&self, awaited: &Awaited) -> bool {
-        let is_created = |topic| self.image.topic_id(topic).is_some() && !self.creating.contains(topic);
-        let is_loading =
-            |group: &str| self.coordinators.groups.serves(group) == Err(ErrorCode::CoordinatorLoadInProgress);
-
-        // A new leader may have truncated the log meanwhile.
-        self.replayed >= awaited.metadata_end.min(self.quorum.known_end_offset())
-            && awaited.topics.iter().all(is_created)
-            && !awaited.group.as_deref().is_some_and(is_loading)
-            && !awaited.markers_of.as_ref().is_some_and(|id| self.coordinators.transactions.is_ending(id))
-            && awaited
-                .transactional_id
-                .as_ref()
-                .is_none_or(|id| !is_getting_ready(&self.coordinators.transactions, id))
+    fn is_over(&self, wait: &Wait) -> bool {
+        let transactions = &self.coordinators.transactions;
+        match wait {
+            // A new leader may have truncated the log meanwhile.
+            Wait::Replay(end) => self.replayed >= self.quorum.known_end_offset().min(*end),
+            Wait::Topics(topics) => topics
+                .iter()
+                .all(|topic| self.image.topic_id(topic).is_some() && !self.creating.contains(topic)),
+            Wait::Group(group) => {
+                self.coordinators.groups.serves(group) != Err(ErrorCode::CoordinatorLoadInProgress)
+            }
+            Wait::Producer(id) => !transactions.is_ending(id) && !is_getting_ready(transactions, id),
+            Wait::Markers(id) => !transactions.is_ending(id),
+        }
     }
 
     fn needs_newest_metadata(&self, request: &Request) -> bool {
@@ -219,4 +270,11 @@ fn group_of(request: &Request) -> Option<&str> {
         _ => return None,
     };
     Some(group.as_str())
+}
+
+/// True if the controller's reply to a CreateTopics says that the topic is there.
+fn exists_after(reply: &Reply, topic: &TopicName) -> bool {
+    let Reply::Response(Response::CreateTopics(response)) = reply else { return false };
+    let result = response.topics.iter().find(|result| result.name.as_str() == topic.as_str());
+    result.is_some_and(|result| [0, ErrorCode::TopicAlreadyExists.code()].contains(&result.error_code))
 }

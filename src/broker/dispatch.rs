@@ -28,21 +28,32 @@ impl Broker {
     /// Serves a request that came in on the connection `from`.
     pub(super) fn serve(&mut self, now: Instant, token: ReplyToken, from: Conn, request: AnyFrame) {
         let AnyFrame { api, version, client_id, body, .. } = request;
-        match (from, body) {
-            (Conn::Peer { .. }, Frozen(body)) => self.serve_peer(now, token, version, body),
-            (Conn::Client(_), body) if api.caller != Caller::Peer => {
-                let client = ClientInfo {
-                    client_id: client_id.map(|id| id.to_string()).unwrap_or_default(),
-                    host: self.connections.host(from).to_owned(),
-                };
-                self.quotas.serves(&self.image, || (self.connections.user(from), client.client_id.clone()));
-                if let (Some(senders), Frozen(Request::Produce(request))) = (&mut self.senders, &body) {
-                    senders.request(&self.image, token, &client.client_id, request);
-                }
-                self.serve_client(Asked { now, token, version, client: Some(client) }, body);
-            }
-            _ => self.fx.replies.push_back((token, Reply::Close(ErrorCode::InvalidRequest))),
+        let client = match from {
+            Conn::Peer { .. } => None,
+            Conn::Client(_) if api.caller == Caller::Peer => return self.refuse_caller(token),
+            Conn::Client(_) => Some(ClientInfo {
+                client_id: client_id.map(|id| id.to_string()).unwrap_or_default(),
+                host: self.connections.host(from).to_owned(),
+            }),
+        };
+        if let Some(client) = &client {
+            self.quotas.serves(&self.image, || (self.connections.user(from), client.client_id.clone()));
         }
+        self.serve_after_replay(from, Asked { now, token, version, client }, body);
+    }
+
+    /// Goes on with a request for which this broker's metadata is new enough.
+    pub(super) fn serve_replayed(&mut self, from: Conn, asked: Asked, body: AnyRequest) {
+        match (from, body) {
+            (Conn::Client(_), body) => self.serve_client(from, asked, body),
+            (Conn::Peer { .. }, Frozen(body)) => self.serve_peer(asked.now, asked.token, asked.version, body),
+            (Conn::Peer { .. }, Added(_)) => self.refuse_caller(asked.token),
+        }
+    }
+
+    /// Refuses a request that only clients, or only brokers, may send.
+    fn refuse_caller(&mut self, token: ReplyToken) {
+        self.fx.replies.push_back((token, Reply::Close(ErrorCode::InvalidRequest)));
     }
 
     /// The connection on which a request came in.
@@ -65,15 +76,21 @@ impl Broker {
     /// Serves a request of a broker, which may be this one.
     pub(super) fn serve_peer(&mut self, now: Instant, token: ReplyToken, version: i16, body: Request) {
         if caller_of(body.key()) == Caller::Client {
-            return self.fx.replies.push_back((token, Reply::Close(ErrorCode::InvalidRequest)));
+            return self.refuse_caller(token);
         }
         if let Request::OffsetForLeaderEpoch(question) = &body {
             return self.fx.reply(token, self.replicas.log_ends(question));
         }
-        self.serve_or_defer(Asked { now, token, version, client: None }, Frozen(body));
+        self.serve_here(Asked { now, token, version, client: None }, Frozen(body));
     }
 
-    fn serve_client(&mut self, asked: Asked, mut body: AnyRequest) {
+    fn serve_client(&mut self, conn: Conn, asked: Asked, mut body: AnyRequest) {
+        if let (Some(senders), Some(client), Frozen(Request::Produce(request))) =
+            (&mut self.senders, &asked.client, &body)
+        {
+            senders.request(&self.image, asked.token, &client.client_id, request);
+        }
+
         let reply = match &mut body {
             Frozen(body) => self.refuse_hidden(&asked, body).or_else(|| self.fault_for(&asked, body)),
             Added(body) => self.faults.for_added(&asked, body),
@@ -88,13 +105,18 @@ impl Broker {
                 .fx
                 .reply(asked.token, body.refuse(asked.version, ErrorCode::InvalidRequest, &message));
         }
-        let Some(body) = self.serve_in_test_profile(&asked, body) else { return };
-        if let (Frozen(body), Some(client)) = (&body, &asked.client) {
-            self.note_request(asked.now, asked.token, &client.client_id, body);
+
+        if let (Frozen(body), Some(client)) = (&mut body, &asked.client) {
+            self.adapt_to_test_profile(conn, &asked, body);
+            // `waitFor` must not take a fetch of a deleted topic for one of the new topic.
+            if !self.is_fetch_of_lost_topics(conn) {
+                self.note_request(asked.now, asked.token, &client.client_id, body);
+            }
         }
+
         match is_for_controller(&body) {
             true => self.serve_by_controller(asked, body),
-            false => self.serve_or_defer(asked, body),
+            false => self.serve_when_ready(conn, asked, body),
         }
     }
 
@@ -131,7 +153,7 @@ impl Broker {
                 };
                 self.coordinators.shares.handle(request, call, &exists);
             }
-            PartRequest::Controller(request) => self.serve_or_keep_early(asked, request),
+            PartRequest::Controller(request) => self.serve_when_active(asked, request),
             PartRequest::Quorum(request) => {
                 self.quorum
                     .handle_request(request, Call { turn: Turn { now, fx: &mut self.fx }, token, version });

@@ -30,6 +30,8 @@ pub struct Forwarder {
     next: u64,
     requests: SortedMap<u64, Forwarded>,
     in_flight: SortedMap<RequestId, u64>,
+    /// Without a controller, no attempt is due. The turn that learns of one calls `tick`.
+    has_controller: bool,
 }
 
 #[derive(Clone)]
@@ -53,6 +55,7 @@ impl Forwarder {
 
     /// Sends the requests that are due. Answers those past their deadline with REQUEST_TIMED_OUT.
     pub fn tick(&mut self, turn: &mut Turn<'_>, controller: Option<BrokerId>) {
+        self.has_controller = controller.is_some();
         let numbers: Vec<u64> = self.requests.keys().copied().collect();
         for number in numbers {
             let Some(request) = self.requests.get_mut(&number) else { continue };
@@ -67,10 +70,7 @@ impl Forwarder {
             if request.retry_at.is_none_or(|at| at > turn.now) {
                 continue;
             }
-            let Some(controller) = controller else {
-                request.retry_at = Some(turn.now + RETRY);
-                continue;
-            };
+            let Some(controller) = controller else { continue };
             let left = request.deadline.since(turn.now);
             let envelope = envelope(request);
             request.retry_at = None;
@@ -82,7 +82,8 @@ impl Forwarder {
     /// The time at which `tick` must be called next.
     pub fn next_deadline(&self) -> Option<Instant> {
         self.requests.values().fold(None, |next, request| {
-            earliest(next, Some(request.retry_at.unwrap_or(request.deadline).min(request.deadline)))
+            let retry_at = request.retry_at.filter(|_| self.has_controller);
+            earliest(next, earliest(retry_at, Some(request.deadline)))
         })
     }
 

@@ -19,6 +19,10 @@ pub trait HoldClients {
 impl HoldClients for Broker {
     fn hold_clients(&mut self, now: Instant, except: Option<Vec<String>>) {
         self.wake(now);
+        if except.is_some() {
+            // The hold stops only requests that are not decoded yet.
+            self.end_waits_of_clients(now);
+        }
         self.connections.hold_clients(except.map(Hold));
         self.serve_waiting(now);
         self.settle(now);

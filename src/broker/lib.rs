@@ -63,8 +63,8 @@ pub use producer_hosts::{producer_host, set_ended_hosts};
 pub use progress::{Probe, Progress, progress};
 pub use senders::Sender;
 pub use tabmq_replica::Trim;
-pub use trimming::{LogList, end_delays, list_logs, trim_logs};
 pub use test_profile::{TEST_PROFILE_CONFIGS, use_test_profile};
+pub use trimming::{LogList, end_delays, list_logs, trim_logs};
 
 use tabmq_base::coded::Coded;
 use tabmq_base::config::BrokerConfig;
@@ -547,6 +547,9 @@ impl Broker {
             self.follow_quorum(now);
             self.tick_controller(now);
             self.replay_committed(now);
+            // The controller may have waited only for this replay.
+            self.follow_quorum(now);
+            self.tick_controller(now);
             self.serve_early_requests(now);
             self.end_recheck(now);
             self.tick_logins(now);
@@ -569,7 +572,7 @@ impl Broker {
             self.forwarder.tick(turn, controller);
             self.producer_ids.tick(turn, &self.config, controller, epoch);
             self.finish_shutdown(now);
-            let has_resumed = self.tick_test_profile(now);
+            let has_resumed = self.release_heartbeats(now);
             let came_back = self.carry_out(now);
             let has_served = self.release_propagated(now) | self.serve_deferred(now);
             if !self.serve_waiting(now) && !came_back && !has_served && !has_resumed {
@@ -637,7 +640,9 @@ impl Broker {
             self.outputs.push_back(Output::Event(ClusterEvent::ConnectionRefused { reason }));
         }
         while let Some(event) = self.fx.events.pop_front() {
-            self.wake(now);
+            if !self.is_frequent_in_test_profile(&event) {
+                self.wake(now);
+            }
             self.activity.note_event(self.fx.skew().date(now), &event);
             self.outputs.push_back(Output::Event(event));
         }
@@ -677,12 +682,7 @@ impl Broker {
                 };
                 self.loopback.push_back((id, result));
             }
-            Some(Origin::Creating { topics, .. }) => {
-                self.deferred.creation_ended(&topics, &reply);
-                for topic in &topics {
-                    self.creating.remove(topic);
-                }
-            }
+            Some(Origin::Creating { topics, .. }) => self.creation_ended(now, &topics, &reply),
             None => {}
         }
     }

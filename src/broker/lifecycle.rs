@@ -98,7 +98,7 @@ impl Lifecycle {
     pub fn shut_down(&mut self, now: Instant) {
         self.want_shut_down = true;
         // The response to a heartbeat in flight must not postpone the one that asks.
-        self.report_offset(now);
+        self.beat_soon(now);
     }
 
     /// Stops without asking the controller.
@@ -136,8 +136,8 @@ impl Lifecycle {
         }
     }
 
-    /// Sends the next heartbeat as soon as possible, because the controller waits for the offset in it.
-    pub fn report_offset(&mut self, now: Instant) {
+    /// Sends the next heartbeat as soon as possible, because the controller waits for what it says.
+    pub fn beat_soon(&mut self, now: Instant) {
         self.owes_offset = true;
         self.next_at = now;
     }

@@ -180,13 +180,8 @@ impl Broker {
         state.replicas.iter().copied().filter(offline).collect()
     }
 
-    /// Begins the creations that serving the request would cause, and takes them out of it. Returns the missing topics
-    /// that are being created.
-    pub(super) fn create_named_topics(
-        &mut self,
-        asked: &Asked,
-        request: &mut MetadataRequest,
-    ) -> Vec<TopicName> {
+    /// Begins the creations that serving the request would cause. Returns the missing topics that are being created.
+    pub(super) fn create_named_topics(&mut self, asked: &Asked, request: &MetadataRequest) -> Vec<TopicName> {
         if !request.allow_auto_topic_creation || !self.config.auto_create_topics_enable() {
             return Vec::new();
         }
@@ -200,7 +195,6 @@ impl Broker {
 
         let creator = asked.client.clone().map(|client| (client, self.user_of(asked.token)));
         self.create_missing_topics(asked.now, creator, &missing);
-        request.allow_auto_topic_creation = false;
 
         let missing = missing.iter().map(|name| TopicName::from(name.as_str()));
         missing.filter(|name| self.creating.contains(name)).collect()

@@ -1,4 +1,4 @@
-//! The controller answers some changes only when all active brokers have replayed them: new topics and partitions, configs
+//! The controller answers some changes only when all active brokers have replayed them: those of topics, configs
 //! and credentials. A client can then use the change at any broker, without a refusal and a pause before its next attempt.
 //!
 //! A broker that replays such a change sends its next heartbeat at once, which tells the controller its offset.
@@ -46,19 +46,23 @@ impl Propagation {
 }
 
 /// True if the response to this request waits for the brokers.
-pub(super) fn is_awaited_request(request: &ControllerRequest) -> bool {
+pub(super) fn waits_for_propagation(request: &ControllerRequest) -> bool {
     matches!(
         request,
         ControllerRequest::CreateTopics(_)
             | ControllerRequest::CreatePartitions(_)
+            | ControllerRequest::DeleteTopics(_)
             | ControllerRequest::AlterConfigs(_)
             | ControllerRequest::IncrementalAlterConfigs(_)
     )
 }
 
 /// True for the records of these requests.
-pub(super) fn is_awaited_record(record: &MetadataRecord) -> bool {
-    matches!(record, MetadataRecord::Partition { .. } | MetadataRecord::Config { .. })
+pub(super) fn is_propagated_record(record: &MetadataRecord) -> bool {
+    matches!(
+        record,
+        MetadataRecord::Partition { .. } | MetadataRecord::RemoveTopic { .. } | MetadataRecord::Config { .. }
+    )
 }
 
 impl Broker {
@@ -66,7 +70,7 @@ impl Broker {
     pub(super) fn after_propagation(&mut self, outer: ReplyToken, records: &[MetadataRecord]) -> ReplyToken {
         let log_end = Offset(self.quorum.log_end_offset().0 + records.len() as i64);
         let propagation = &mut self.control.propagation;
-        if records.iter().any(is_awaited_record) {
+        if records.iter().any(is_propagated_record) {
             propagation.last_change = log_end;
         }
 

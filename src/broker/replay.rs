@@ -17,7 +17,7 @@ use tabmq_quorum::{Committed, Snapshot};
 use tabmq_replica::{LiveBroker, PartitionSpec};
 
 use super::Broker;
-use super::propagation::is_awaited_record;
+use super::propagation::is_propagated_record;
 
 impl Broker {
     /// Replays the newly committed records, and acts on the changes.
@@ -95,15 +95,15 @@ impl Broker {
                     panic!("the metadata record at {} has an unknown schema", record.offset);
                 };
                 decoded.replay(&mut self.image, &mut self.unapplied);
-                let is_awaited = match &decoded {
+                let must_report = match &decoded {
                     LogRecord::Metadata(record) => {
-                        is_awaited_record(record) && self.caught_up && !self.control.is_active()
+                        is_propagated_record(record) && self.caught_up && !self.control.is_active()
                     }
                     other => matches!(other, LogRecord::Credential(_)),
                 };
-                if is_awaited {
+                if must_report {
                     // The response to this change waits for it: see `propagation`.
-                    self.lifecycle.report_offset(self.turn_at);
+                    self.lifecycle.beat_soon(self.turn_at);
                 }
             }
         }
@@ -138,7 +138,7 @@ impl Broker {
             .collect();
         if changed.iter().any(|spec| self.is_in_recovery(spec)) {
             // The controller asks for the end of a log only when it gets a heartbeat.
-            self.lifecycle.report_offset(now);
+            self.lifecycle.beat_soon(now);
         }
         let epoch = self.lifecycle.broker_epoch();
         self.replicas.apply(&mut Turn { now, fx: &mut self.fx }, changed, removed, epoch);

@@ -240,9 +240,7 @@ impl Workload {
             fetch_wait: Duration::from_millis(300),
         };
         let mut consumer = Consumer::new(options);
-        if self.next_client.is_multiple_of(2) {
-            consumer.commit_promptly();
-        }
+        consumer.set_prompt_commits(self.next_client.is_multiple_of(2));
         Reader {
             name,
             handle: self.clients.add(consumer),

@@ -68,9 +68,6 @@ impl ConsumerHost {
         if field::<Option<bool>>(config, "pacedBatches")? == Some(true) {
             consumer.pace_batches();
         }
-        if field::<Option<bool>>(config, "promptCommits")? == Some(true) {
-            consumer.commit_promptly();
-        }
         if let Some(instance_id) = field(config, "groupInstanceId")? {
             consumer = consumer.with_instance_id(instance_id);
         }

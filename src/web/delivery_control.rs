@@ -46,6 +46,14 @@ pub fn refresh_metadata(host: &ConsumerHost) {
     host.engine.turn();
 }
 
+/// Somebody begins or ceases to wait for the consumer's commits.
+#[cfg_attr(feature = "app", wasm_bindgen(js_name = setPromptCommits, js_namespace = __tabmq))]
+#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = setPromptCommits))]
+pub fn set_prompt_commits(host: &ConsumerHost, is_prompt: bool) {
+    host.engine.machine.borrow_mut().set_prompt_commits(is_prompt);
+    host.engine.turn();
+}
+
 /// The page is being frozen, or runs again.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = suspendConsumer, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = suspendConsumer))]

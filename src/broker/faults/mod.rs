@@ -97,6 +97,11 @@ impl Faults {
         }
     }
 
+    /// True if a fault has hit a request that has no reply yet.
+    pub fn has_hit(&self, token: ReplyToken) -> bool {
+        self.served.contains_key(&token)
+    }
+
     /// The partitions of a request that have got an error.
     pub fn failed_partitions(&self, token: ReplyToken) -> Vec<LogId> {
         let failures = self.served.get(&token).into_iter().flat_map(|injected| &injected.failures);

@@ -1,6 +1,6 @@
 //! Ends idle fetches before their `max_wait_ms`. kafkajs waits for its fetch before it stops or sends a heartbeat, and sends
 //! nothing by which the broker could know that. So a fetch's wait grows with the time since its connection last got records:
-//! a test that has just consumed something ends at once, and an idle app makes four requests a second.
+//! a test that has just consumed something ends at once, and an idle connection makes four requests a second.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -29,8 +29,6 @@ pub(super) struct Fetcher {
     idle_since: Instant,
     /// The topics that the last fetch has named, with the ids that they had.
     topics: SortedMap<TopicName, TopicId>,
-    /// How long the client wanted its last fetch to wait.
-    wanted_until: Instant,
     /// The topics of the current fetch that were deleted since the last one.
     lost_topics: Vec<TopicName>,
 }
@@ -41,6 +39,10 @@ impl Fetchers {
             self.0.retain(|known, _| connections.is_open(*known));
         }
         self.0.entry(conn).or_insert_with(|| Fetcher { idle_since: now, ..Fetcher::default() })
+    }
+
+    pub(super) fn has_lost_topics(&self, conn: Conn) -> bool {
+        self.0.get(&conn).is_some_and(|fetcher| !fetcher.lost_topics.is_empty())
     }
 
     /// Adds the errors of lost topics to a response, and notes whether it has news.
@@ -79,32 +81,25 @@ impl Fetchers {
 impl Fetcher {
     /// The longest wait of a fetch that begins now.
     pub(super) fn wait_ms(&self, now: Instant) -> i32 {
+        if !self.lost_topics.is_empty() {
+            return 0;
+        }
         (now.since(self.idle_since) / IDLE_DIVISOR).clamp(WAIT_MIN, WAIT_MAX).as_millis() as i32
     }
 
-    /// Lowers a fetch's `max_wait_ms`.
-    ///
     /// A client that names its topics learns of a deletion only from a fetch that is waiting at that moment. With short fetches,
     /// `reset` could create the topic again between two of them. The next fetch then gets the error that the long one would have got.
-    pub(super) fn shorten(&mut self, now: Instant, image: &MetadataImage, request: &mut FetchRequest) {
+    pub(super) fn find_lost_topics(&mut self, image: &MetadataImage, request: &FetchRequest) {
         let earlier_topics = std::mem::take(&mut self.topics);
         let named = request.topics.iter().filter(|_| request.session_epoch == NO_SESSION);
         for topic in named {
             let name = TopicName::from(topic.topic.as_str());
             let Some(id) = image.topic_id(&name) else { continue };
-            if now < self.wanted_until && earlier_topics.get(&name).is_some_and(|earlier| *earlier != id) {
+            if earlier_topics.get(&name).is_some_and(|earlier| *earlier != id) {
                 self.lost_topics.push(name.clone());
             }
             self.topics.insert(name, id);
         }
-
-        self.wanted_until = now + Duration::from_millis(request.max_wait_ms.max(0) as u64);
-        let longest = if self.has_lost_topics() { 0 } else { self.wait_ms(now) };
-        request.max_wait_ms = request.max_wait_ms.min(longest);
-    }
-
-    pub(super) fn has_lost_topics(&self) -> bool {
-        !self.lost_topics.is_empty()
     }
 }
 

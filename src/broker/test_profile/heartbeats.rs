@@ -21,13 +21,13 @@ const SESSION_DIVISOR: u32 = 10;
 #[derive(Clone, Default)]
 pub(super) struct Heartbeats {
     /// How long responses may be held, for each connection on which a suitable member has joined.
-    limits: SortedMap<Conn, Duration>,
-    polls: SortedMap<ReplyToken, Poll>,
+    hold_limits: SortedMap<Conn, Duration>,
+    polls: SortedMap<ReplyToken, LongPoll>,
 }
 
 /// A heartbeat whose response may be held.
 #[derive(Clone)]
-struct Poll {
+struct LongPoll {
     conn: Conn,
     asked: Asked,
     request: HeartbeatRequest,
@@ -38,14 +38,14 @@ struct Poll {
     is_outdated: bool,
 }
 
-impl Poll {
+impl LongPoll {
     fn must_end(&self, now: Instant, connections: &Connections) -> bool {
         // Responses keep the order of their requests, so this one would delay the next.
         now >= self.deadline || connections.is_behind(self.conn) || !connections.is_open(self.conn)
     }
 
     /// A member must not rejoin in the middle of a `reset`.
-    fn may_be_repeated(&self, connections: &Connections) -> bool {
+    fn should_ask_again(&self, connections: &Connections) -> bool {
         self.is_outdated && !connections.holds_clients()
     }
 }
@@ -58,20 +58,20 @@ impl Heartbeats {
         join: &JoinGroupRequest,
         connections: &Connections,
     ) {
-        self.limits.retain(|known, _| *known != conn && connections.is_open(*known));
+        self.hold_limits.retain(|known, _| *known != conn && connections.is_open(*known));
 
         // Java's client closes only after all responses. Static members and Kafka Streams send no LeaveGroup that would end the hold.
         let is_streams = asked.client.as_ref().is_some_and(|it| it.client_id.contains("-StreamThread-"));
         let leaves_at_close = join.group_instance_id.is_none() && !is_streams;
         if leaves_at_close && heartbeats_in_background(connections.software(conn)) {
             let session = Duration::from_millis(join.session_timeout_ms.max(0) as u64);
-            self.limits.insert(conn, HOLD_MAX.min(session / SESSION_DIVISOR));
+            self.hold_limits.insert(conn, HOLD_MAX.min(session / SESSION_DIVISOR));
         }
     }
 
     pub(super) fn note_heartbeat(&mut self, conn: Conn, asked: &Asked, request: &HeartbeatRequest) {
-        let Some(limit) = self.limits.get(&conn) else { return };
-        let poll = Poll {
+        let Some(limit) = self.hold_limits.get(&conn) else { return };
+        let poll = LongPoll {
             conn,
             asked: asked.clone(),
             request: request.clone(),
@@ -101,7 +101,7 @@ impl Heartbeats {
 
     pub(super) fn next_deadline(&self, connections: &Connections) -> Option<Instant> {
         let held = self.polls.values().filter(|poll| poll.is_held);
-        held.map(|poll| if poll.may_be_repeated(connections) { poll.asked.now } else { poll.deadline }).min()
+        held.map(|poll| if poll.should_ask_again(connections) { poll.asked.now } else { poll.deadline }).min()
     }
 
     fn note_event(&mut self, event: &ClusterEvent) {
@@ -120,7 +120,7 @@ fn heartbeats_in_background(software: &str) -> bool {
 impl Broker {
     /// Asks the coordinator again for the members of groups that have changed, and sends the responses that must not wait any
     /// longer. Returns true if it has asked.
-    pub(super) fn release_heartbeats(&mut self, now: Instant) -> bool {
+    pub(crate) fn release_heartbeats(&mut self, now: Instant) -> bool {
         let Some(profile) = &mut self.test_profile else { return false };
         let heartbeats = &mut profile.heartbeats;
         self.fx.events.iter().for_each(|event| heartbeats.note_event(event));
@@ -128,13 +128,14 @@ impl Broker {
         let mut repeated = Vec::new();
         for poll in heartbeats.polls.values_mut().filter(|poll| poll.is_held) {
             let must_end = poll.must_end(now, &self.connections);
-            if !must_end && !poll.may_be_repeated(&self.connections) {
+            if !must_end && !poll.should_ask_again(&self.connections) {
                 continue;
             }
 
             poll.is_held = false;
             // A repetition renews the session, which a client that is gone must not get.
-            if std::mem::take(&mut poll.is_outdated) && self.connections.is_open(poll.conn) {
+            if poll.should_ask_again(&self.connections) && self.connections.is_open(poll.conn) {
+                poll.is_outdated = false;
                 repeated.push((Asked { now, ..poll.asked.clone() }, poll.request.clone()));
             } else {
                 poll.deadline = now;

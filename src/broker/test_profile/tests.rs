@@ -7,16 +7,15 @@ use bytes::Bytes;
 use tabmq_base::config::{BrokerConfig, Profile};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_base::types::BrokerId;
 use tabmq_log::io::{IoResult, Recovered};
-use tabmq_protocol::consumer_protocol::{encode_owning_subscription, encode_subscription};
+use tabmq_protocol::consumer_protocol::encode_subscription;
 use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use tabmq_protocol::messages::join_group_request::JoinGroupRequestProtocol;
-use tabmq_protocol::messages::leave_group_request::MemberIdentity;
 use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
 use tabmq_protocol::messages::{
     ApiVersionsRequest, DeleteTopicsRequest, FetchRequest, FindCoordinatorRequest, HeartbeatRequest,
-    JoinGroupRequest, JoinGroupResponse, LeaveGroupRequest, MetadataRequest, SyncGroupRequest,
+    JoinGroupRequest, JoinGroupResponse, MetadataRequest, SyncGroupRequest,
 };
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes, decode_response, encode_request};
 
@@ -234,22 +233,6 @@ fn a_topic_that_cannot_be_created_gets_kafkas_error_without_a_timer() {
 }
 
 #[test]
-fn a_join_waits_for_the_coordinators_topic_but_not_forever() {
-    let mut rig = Rig::new(&[]);
-    let client = rig.connect("other");
-    rig.send(client, join_as(""));
-    rig.run_for(3000);
-    let Some(Response::JoinGroup(late)) = rig.receive(client) else { panic!("no response") };
-    assert_eq!(late.error_code, ErrorCode::NotCoordinator.code());
-
-    rig.send(client, join_as(""));
-    let other = rig.connect("other");
-    rig.ask(other, find_coordinator());
-    let Some(Response::JoinGroup(resumed)) = rig.receive(client) else { panic!("no response") };
-    assert_eq!(resumed.error_code, ErrorCode::MemberIdRequired.code());
-}
-
-#[test]
 fn idle_fetches_are_short_at_first_and_then_four_a_second() {
     let mut rig = Rig::new(&[]);
     let client = rig.connect("other");
@@ -263,6 +246,18 @@ fn idle_fetches_are_short_at_first_and_then_four_a_second() {
     assert!(waits.is_sorted(), "{waits:?}");
     assert_eq!((waits[0], waits[49]), (5, 250));
     assert_eq!(wait_of(100), 100, "a client's shorter wait counts");
+}
+
+#[test]
+fn idle_fetches_let_the_cluster_sleep() {
+    let mut rig = Rig::new(&[]);
+    let client = rig.connect("other");
+    rig.ask(client, metadata());
+    for _ in 0..60 {
+        rig.send(client, fetch(5000));
+        rig.wait(client);
+    }
+    assert!(rig.broker.is_idle(rig.now));
 }
 
 #[test]
@@ -284,12 +279,6 @@ fn a_deletion_between_two_short_fetches_is_reported_once() {
 
     rig.recreate_topic();
     assert_eq!(error_of(&rig.ask(client, fetch(5000))), ErrorCode::UnknownTopicOrPartition.code());
-    rig.send(client, fetch(5000));
-    assert_eq!(rig.wait(client).1, 0);
-
-    // The fetch that the client wanted would have ended before this deletion.
-    rig.run_for(5000);
-    rig.recreate_topic();
     rig.send(client, fetch(5000));
     assert_eq!(rig.wait(client).1, 0);
 }
@@ -345,29 +334,4 @@ fn the_heartbeat_of_another_client_is_not_held() {
     let client = rig.connect("sarama");
     let heartbeat = rig.become_member(client);
     assert_eq!(error_of(&rig.ask(client, heartbeat)), 0);
-}
-
-#[test]
-fn a_removed_member_gets_one_new_id_unless_it_has_partitions() {
-    let mut rig = Rig::new(&[]);
-    let client = rig.connect("other");
-    let old_id = rig.become_member(client).member_id;
-    let leave = LeaveGroupRequest::default()
-        .with_group_id(StrBytes::from(GROUP).into())
-        .with_members(vec![MemberIdentity::default().with_member_id(old_id.clone())]);
-    let admin = rig.connect("other");
-    rig.ask(admin, leave);
-
-    let unknown = ErrorCode::UnknownMemberId.code();
-    let topic = TopicName::from(TOPIC);
-    let owned = SortedMap::from_iter([(topic.clone(), vec![0])]);
-    let mut owner = join_as(&old_id);
-    owner.protocols[0].metadata = encode_owning_subscription(&[topic], &owned);
-    assert_eq!(rig.join(client, owner).error_code, unknown);
-    assert_eq!(rig.join(client, join_as("never joined")).error_code, unknown);
-
-    let response = rig.join(client, join_as(&old_id));
-    assert_eq!(response.error_code, ErrorCode::MemberIdRequired.code());
-    assert_eq!(rig.join(client, join_as(&response.member_id)).error_code, 0);
-    assert_eq!(rig.join(client, join_as(&old_id)), response);
 }

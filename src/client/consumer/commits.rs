@@ -136,12 +136,8 @@ pub(super) struct Commits {
     fetch_error: Option<ErrorCode>,
     commit: Option<Commit>,
     commit_at: Option<Instant>,
-    /// See `DeliveryControl::commit_promptly`.
+    /// See `DeliveryControl::set_prompt_commits`.
     pub is_prompt: bool,
-    /// When the last commit of progress was answered.
-    answered_at: Option<Instant>,
-    /// True if the uncommitted progress began after a pause.
-    follows_pause: bool,
     /// The first one may be in flight.
     calls: VecDeque<Call>,
     /// Why offsets can't be fetched or committed automatically. The consumer takes it, and stops.
@@ -168,8 +164,6 @@ impl Commits {
             commit: None,
             commit_at: None,
             is_prompt: false,
-            answered_at: None,
-            follows_pause: false,
             calls: VecDeque::new(),
             failure: None,
             last_error: None,
@@ -345,11 +339,8 @@ impl Commits {
             return;
         }
 
-        if self.commit_at.is_none() {
-            self.follows_pause = self.answered_at.is_none_or(|at| at + interval <= turn.now);
-        }
         let is_due = *self.commit_at.get_or_insert(turn.now + interval) <= turn.now;
-        if is_due || (self.is_prompt && self.follows_pause && host.is_caught_up) {
+        if is_due || (self.is_prompt && host.is_caught_up && self.last_error.is_none()) {
             self.commit_at = None;
             self.commit_processed(turn, member);
         }
@@ -564,8 +555,6 @@ impl Commits {
             return answer;
         }
 
-        self.answered_at = Some(turn.now);
-        self.follows_pause = false;
         self.commit_at = failure.as_ref().map(|_| match self.interval {
             Some(interval) if is_unknown => turn.now + interval.max(RETRY),
             _ => turn.now + RETRY,

@@ -15,9 +15,9 @@ pub trait DeliveryControl {
     /// about twice as many records as the host has finished of the last one, so that few are copied in vain.
     fn pace_batches(&mut self);
 
-    /// Makes the first automatic commit after a pause leave as soon as the host has finished all fetched records. A pause
-    /// is a commit interval without progress, so a busy consumer commits no more often.
-    fn commit_promptly(&mut self);
+    /// While this is on, an automatic commit leaves as soon as the host has finished all fetched records, instead of at the
+    /// end of the interval. It is for the times when somebody waits for the commit.
+    fn set_prompt_commits(&mut self, is_prompt: bool);
 
     /// Makes a new consumer keep the start positions that an earlier one has chosen.
     fn keep_starts_of(&mut self, earlier: &Self);
@@ -49,8 +49,8 @@ impl DeliveryControl for Consumer {
         self.deliveries.demand.is_paced = true;
     }
 
-    fn commit_promptly(&mut self) {
-        self.commits.is_prompt = true;
+    fn set_prompt_commits(&mut self, is_prompt: bool) {
+        self.commits.is_prompt = is_prompt;
     }
 
     fn keep_starts_of(&mut self, earlier: &Self) {

@@ -1,7 +1,7 @@
 //! What a client knows of the cluster's brokers and topics, and when it asks again.
 //!
-//! A *lookup* asks for a topic that the client has not needed before. It leaves at once, unless something is failing. All
-//! other requests repeat a question, so they back off.
+//! The first request for a topic that the client needs and doesn't know leaves at once, unless something is failing. All other
+//! requests repeat a question, so they back off.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
@@ -50,13 +50,13 @@ pub struct TopicMeta {
     pub partitions: SortedMap<i32, PartitionMeta>,
 }
 
-/// The state of a client's lookups.
+/// Decides whether the first request for a topic may leave at once.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Lookups {
-    /// True if a topic was added since the last request.
+pub(super) struct FirstRequests {
+    /// True if a topic was added, or found missing, since the last request.
     has_new_topic: bool,
-    /// True if the last request was a lookup.
-    was_last: bool,
+    /// True if the last request was such a first one.
+    last_was_first: bool,
     /// True after a lost connection, a failed request, or a response without a needed topic or leader.
     is_failing: bool,
 }
@@ -69,27 +69,27 @@ impl Net {
         }
 
         let is_new = self.wanted.insert(topic.clone());
-        self.lookups.has_new_topic |= is_new;
-        if (is_new || !self.topics.contains_key(topic)) && !self.is_lookup_due() {
+        self.first_requests.has_new_topic |= is_new;
+        if (is_new || !self.topics.contains_key(topic)) && !self.is_first_request_due() {
             self.refresh(now);
         }
     }
 
-    fn is_lookup_due(&self) -> bool {
-        self.lookups.has_new_topic && !self.lookups.is_failing && !self.closed
+    fn is_first_request_due(&self) -> bool {
+        self.first_requests.has_new_topic && !self.first_requests.is_failing && !self.closed
     }
 
-    /// Notes a failure. Until the next good response, lookups back off like other requests.
-    pub(super) fn slow_down_lookups(&mut self, now: Instant) {
-        self.lookups.is_failing = true;
-        if std::mem::take(&mut self.lookups.was_last) {
+    /// Notes a failure. Until the next good response, first requests back off like the others.
+    pub(super) fn slow_down_first_requests(&mut self, now: Instant) {
+        self.first_requests.is_failing = true;
+        if std::mem::take(&mut self.first_requests.last_was_first) {
             self.asking.failed(now, Pace::LOOKUP, self.salt);
         }
     }
 
     /// When `refresh_if_due` sends the next request.
     pub(super) fn next_refresh(&self) -> Option<Instant> {
-        let at = if self.is_lookup_due() { Some(Instant::default()) } else { self.refresh_at };
+        let at = if self.is_first_request_due() { Some(Instant::default()) } else { self.refresh_at };
         at.filter(|_| self.refreshing.is_none())
     }
 
@@ -97,7 +97,13 @@ impl Net {
     pub fn is_missing(&mut self, topic: &TopicName) {
         if !self.missing.contains(topic) {
             self.missing.insert(topic.clone());
+            self.first_requests.has_new_topic = true;
         }
+    }
+
+    /// Notes that no call waits for a topic any more.
+    pub(crate) fn clear_missing(&mut self) {
+        self.missing.clear();
     }
 
     /// No request for metadata creates this topic, until another call needs it.
@@ -146,7 +152,7 @@ impl Net {
         self.errors.retried = None;
         self.asked_in_part = false;
         self.asking = Backoff::default();
-        self.lookups = Lookups::default();
+        self.first_requests = FirstRequests::default();
         // The response to a request in flight would be too old.
         (self.refreshing, self.refresh_at) = (None, None);
     }
@@ -300,11 +306,11 @@ impl Net {
         self.refresh_at = earliest(self.refresh_at, Some(now + age));
 
         if self.lacks_something(now) {
-            self.slow_down_lookups(now);
+            self.slow_down_first_requests(now);
         } else {
             // An admin forgets a topic between its calls, and a response without it proves nothing.
-            self.lookups.is_failing &= !has_wanted_topic;
-            self.lookups.was_last = false;
+            self.first_requests.is_failing &= !has_wanted_topic;
+            self.first_requests.last_was_first = false;
         }
     }
 
@@ -343,19 +349,19 @@ impl Net {
             return;
         }
 
-        let is_lookup = self.is_lookup_due();
-        self.lookups.has_new_topic = false;
-        self.lookups.was_last = is_lookup;
-        if !is_lookup {
+        let is_first = self.is_first_request_due();
+        self.first_requests.has_new_topic = false;
+        self.first_requests.last_was_first = is_first;
+        if !is_first {
             self.asking.failed(now, Pace::LOOKUP, self.salt);
         }
 
         // A request that may create topics names only the missing ones, or it would bring back deleted topics. The
-        // next one that is no lookup names all topics.
-        let creates = self.allow_create && !self.missing.is_empty() && (is_lookup || !self.asked_in_part);
+        // next repeated one names all topics.
+        let creates = self.allow_create && !self.missing.is_empty() && (is_first || !self.asked_in_part);
         let asked = if creates { &self.missing } else { &self.wanted };
         self.asked_in_part = asked.len() < self.wanted.len();
-        if !(is_lookup && self.asked_in_part) {
+        if !(is_first && self.asked_in_part) {
             self.refresh_at = None;
         }
 

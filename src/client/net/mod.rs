@@ -26,7 +26,7 @@ use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, Wire};
 use super::{CallId, ClientInput};
 use connection::{Connection, InFlight, Queued};
 use errors::Errors;
-use metadata::Lookups;
+use metadata::FirstRequests;
 use timeouts::Timeouts;
 use versions::{FEATURES_VERSION, Features, Versions, api_versions};
 
@@ -161,7 +161,7 @@ pub struct Net {
     refreshing: Option<Tag>,
     /// The pauses between repeated requests for metadata.
     asking: Backoff,
-    lookups: Lookups,
+    first_requests: FirstRequests,
     closed: bool,
     outputs: VecDeque<NetOutput>,
     results: VecDeque<(Tag, Result<Response, NetError>)>,
@@ -218,7 +218,7 @@ impl Net {
             refresh_at: None,
             refreshing: None,
             asking: Backoff::default(),
-            lookups: Lookups::default(),
+            first_requests: FirstRequests::default(),
             closed: false,
             outputs: VecDeque::new(),
             results: VecDeque::new(),
@@ -388,7 +388,7 @@ impl Net {
         if let Some(connection) = self.connections.get(&conn) {
             self.lost.entry(connection.address.clone()).or_default().failed(now, Pace::CONNECT, self.salt);
         }
-        self.slow_down_lookups(now);
+        self.slow_down_first_requests(now);
         self.refresh_soon(now);
     }
 
@@ -541,7 +541,7 @@ impl Net {
             if matches!(result, Err(NetError::Unsupported(_))) {
                 self.refuse_all(ErrorCode::UnsupportedVersion);
             }
-            self.slow_down_lookups(now);
+            self.slow_down_first_requests(now);
             self.refresh_soon(now);
         } else if tag.api != ApiKey::ApiVersions {
             return Some((tag, result));

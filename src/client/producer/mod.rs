@@ -307,6 +307,9 @@ impl Client for Producer {
                 break;
             }
         }
+        if self.sends.is_empty() && self.counts.is_empty() {
+            self.net.clear_missing();
+        }
         self.net.refresh_if_due(now);
         self.answer_counts(now);
         if self.closing.is_some() && self.sends.is_empty() {

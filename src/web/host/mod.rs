@@ -312,9 +312,11 @@ fn is_urgent(event: &ClusterEvent) -> bool {
         // The controller's view of that start must not arrive after the broker's.
         ClusterEvent::BrokerUnfenced { .. } => true,
         // The cluster's model should know of a change when its call resolves.
-        ClusterEvent::TopicCreated { .. } | ClusterEvent::TopicDeleted { .. } => true,
+        ClusterEvent::TopicCreated { .. }
+        | ClusterEvent::PartitionsCreated { .. }
+        | ClusterEvent::TopicDeleted { .. } => true,
         // The package's consumers join again when they hear of it, before their next heartbeat.
-        ClusterEvent::GroupState { state: "PreparingRebalance", .. } => true,
+        ClusterEvent::GroupState { state: "PreparingRebalance" | "Assigning" | "Reconciling", .. } => true,
         _ => false,
     }
 }

@@ -4,10 +4,11 @@ use tabmq::broker::Broker;
 use tabmq::event::ClusterEvent;
 use tabmq::protocol::frame::FrameReader;
 use tabmq::protocol::messages::{self, *};
-use tabmq::protocol::{ErrorCode, Request, Response, decode_response, encode_request};
+use tabmq::protocol::{ApiKey, ErrorCode, Request, Response, decode_response, encode_request};
 use tabmq::sim::{ClientConn, Latencies, Tapped, ToClient, World};
 use tabmq::time::Duration;
 use tabmq::types::BrokerId;
+use tabmq_broker::HoldClients;
 
 use crate::support::clients::ms;
 use crate::support::{Bench, START, configs};
@@ -74,8 +75,16 @@ impl Session {
 
     fn ask(&mut self, world: &mut World, version: i16, request: Request) -> Response {
         let key = request.key();
-        let until = world.now() + ms(5000);
+        self.send(world, version, request);
+        self.receive(world, key, version)
+    }
+
+    fn send(&mut self, world: &mut World, version: i16, request: Request) {
         world.send(self.conn, encode_request(version, 1, Some("test"), request).unwrap());
+    }
+
+    fn receive(&mut self, world: &mut World, key: ApiKey, version: i16) -> Response {
+        let until = world.now() + ms(5000);
         loop {
             while let Some(arrived) = world.pop_inbox() {
                 if let ToClient::Bytes(_, bytes) = arrived {
@@ -91,13 +100,15 @@ impl Session {
 
     /// The error of a topic in a Metadata request that may create it.
     fn topic_error(&mut self, world: &mut World) -> Option<ErrorCode> {
-        let name = messages::TopicName(TOPIC.into());
-        let topic = metadata_request::MetadataRequestTopic::default().with_name(Some(name));
-        let request = MetadataRequest::default().with_topics(Some(vec![topic]));
-        let request = request.with_allow_auto_topic_creation(true);
-        let Response::Metadata(response) = self.ask(world, 12, request.into()) else { panic!() };
+        let Response::Metadata(response) = self.ask(world, 12, creating_metadata()) else { panic!() };
         ErrorCode::try_from_code(response.topics[0].error_code)
     }
+}
+
+fn creating_metadata() -> Request {
+    let name = messages::TopicName(TOPIC.into());
+    let topic = metadata_request::MetadataRequestTopic::default().with_name(Some(name));
+    MetadataRequest::default().with_topics(Some(vec![topic])).with_allow_auto_topic_creation(true).into()
 }
 
 #[test]
@@ -315,4 +326,25 @@ fn no_timer_fires_during_a_controlled_shutdown() {
         bench.settled(TOPIC, 3, 3);
         bench.world.take_reports();
     }
+}
+
+#[test]
+fn a_reset_begins_by_serving_the_requests_that_wait() {
+    let mut bench = start(1, &[1, 2, 3], ms(0), NO_LATENCIES);
+    bench.ready();
+    let world = &mut bench.world;
+    let mut session = Session::open(world, BrokerId(1), "tabmq");
+    // The creation can't be committed.
+    world.pause(BrokerId(2));
+    world.pause(BrokerId(3));
+    session.send(world, 12, creating_metadata());
+    world.run_for(ms(20));
+    assert!(world.pop_inbox().is_none());
+
+    let held_at = world.now();
+    world.broker_mut(BrokerId(1)).unwrap().hold_clients(held_at, Some(Vec::new()));
+    // Any input makes the simulator collect the broker's outputs.
+    world.connect(BrokerId(1));
+    session.receive(world, ApiKey::Metadata, 12);
+    assert_eq!(world.now(), held_at);
 }

@@ -49,17 +49,9 @@ fn through_crashes_only_calls_that_are_too_large_or_too_hasty_fail_and_the_rest_
         let victim = BrokerId(1 + rng.below(3) as i32);
         let mut numbers = BTreeMap::new();
         let mut may_fail = BTreeSet::new();
-        let mut crashed_at = None;
         for number in 0..400 {
-            // Records without a key give up their order when they have waited 5 seconds for a leader.
-            if crashed_at.is_some_and(|at| rig.now().since(at) > ms(3500)) {
-                rig.bench.world.start(victim);
-            }
             match number {
-                100 => {
-                    rig.bench.world.crash(victim);
-                    crashed_at = Some(rig.now());
-                }
+                100 => rig.bench.world.crash(victim),
                 300 => rig.bench.world.start(victim),
                 _ if rng.below(8) == 0 => rig.run_for(ms(rng.below(300))),
                 _ => {}

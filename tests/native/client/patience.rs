@@ -5,7 +5,6 @@ use tabmq::protocol::{ApiKey, ErrorCode, Response};
 use tabmq::sim::clients::Handle;
 use tabmq::time::{Duration, Instant};
 use tabmq::types::TopicName;
-use tabmq_client::DeliveryControl;
 
 use super::link::*;
 use super::rig::*;
@@ -268,30 +267,37 @@ fn the_creation_of_a_topic_waits_briefly_for_a_paused_broker_and_not_for_a_crash
     }
 }
 
-#[test]
-fn prompt_commits_are_as_rare_as_others_under_load() {
-    for pause in [ms(5), ms(70), ms(190)] {
-        let [usual, prompt] = [false, true].map(|is_prompt| {
-            let mut rig = Rig::with_topic(1, 1);
-            let mut consumer = consumer();
-            if is_prompt {
-                consumer.commit_promptly();
-            }
-            let (reader, link) = rig.behind(Link::default(), consumer);
-            let writer = rig.producer(producer_options());
-            start(&mut rig, &reader);
-            rig.run_for(ms(2000));
-
-            for next in 1..=60 {
-                writer.call(&mut rig.bench.world, send(vec![record("a", "a:1")]));
-                assert_eq!(poll(&mut rig, &reader, ms(1000)), 1);
-                let done = ConsumerCall::Processed { topic: TOPIC.into(), partition: 0, next };
-                reader.call(&mut rig.bench.world, done);
-                rig.run_for(pause);
-            }
-            rig.run_for(ms(1000));
-            link.borrow().times(ApiKey::OffsetCommit).len()
-        });
-        assert!(prompt <= usual + 1, "a record every {pause:?}: {prompt} commits instead of {usual}");
+/// Sends to 20 topics, one after the other. Each send must end before a grown backoff would.
+fn send_to_each_topic(rig: &mut Rig, producer: &Handle<Producer>) {
+    for number in 0..20 {
+        let call = send_to(&format!("topic-{number}"), vec![record("a", "a:1")], -1, None);
+        rig.answer(producer, call, ms(190)).unwrap();
     }
+}
+
+#[test]
+fn a_producer_that_outlives_its_topics_creates_them_again_without_a_backoff() {
+    let mut rig = Rig::new(1);
+    let producer = rig.producer(producer_options());
+    send_to_each_topic(&mut rig, &producer);
+
+    let admin = rig.admin();
+    let topics = (0..20).map(|number| format!("topic-{number}")).collect();
+    rig.answer(&admin, AdminCall::DeleteTopics(topics), ms(1000)).unwrap();
+    rig.run_for(ms(20_000));
+    send_to_each_topic(&mut rig, &producer);
+}
+
+#[test]
+fn a_send_to_a_missing_topic_does_not_slow_down_later_sends() {
+    let mut rig = Rig::with_configs(1, &[("auto.create.topics.enable", "false")]);
+    for number in 0..20 {
+        rig.bench.create_topic_through(rig.controller(), &format!("topic-{number}"), 1, 1);
+    }
+    let producer = rig.producer(producer_options());
+    let misspelt = send_to("tpoic", vec![record("a", "a:1")], -1, Some(ms(5000)));
+    rig.answer(&producer, misspelt, ms(6000)).unwrap_err();
+
+    rig.run_for(ms(1000));
+    send_to_each_topic(&mut rig, &producer);
 }

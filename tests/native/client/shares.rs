@@ -133,8 +133,7 @@ fn each_record_is_accepted_by_one_member_or_becomes_a_dead_letter_and_has_a_seco
             left[0].consumer.call(&mut rig.bench.world, ShareCall::Finish { delivery, outcome });
         }
         load.finish(&mut rig);
-        // If a release fails because the share coordinator has crashed, the record stays locked for 30 seconds.
-        work(&mut rig, &mut load, false, &mut workers, if crashes { 7000 } else { 3000 });
+        work(&mut rig, &mut load, false, &mut workers, 3000);
         assert!(!left[0].consumer.look().unanswered().contains(&call), "seed {seed}: close");
         workers.append(&mut left);
 

@@ -96,7 +96,7 @@ impl Cluster {
         let options = consumer_options("reader", Assignor::Range);
         let mut consumer =
             Consumer::new(ConsumerOptions { client: self.options("reader"), protocol, ..options });
-        consumer.commit_promptly();
+        consumer.set_prompt_commits(true);
 
         let consumer = self.add(consumer);
         self.call(&consumer, ConsumerCall::Subscribe { topics: vec![TOPIC.into()], from_beginning });
@@ -216,12 +216,15 @@ fn the_first_member_of_a_new_topic_joins_reads_commits_and_leaves() {
             cluster.event(&consumer, is_assigned(1));
 
             let producer = cluster.producer(producer_options());
-            cluster.call(&producer, send_one(TOPIC));
-            let polled = cluster.call(&consumer, ConsumerCall::Poll { batches_max: 1, wait: ms(1000) });
-            assert!(matches!(polled, ConsumerReply::Batches(batches) if batches.len() == 1));
+            for next in 1..=10 {
+                cluster.call(&producer, send_one(TOPIC));
+                let polled = cluster.call(&consumer, ConsumerCall::Poll { batches_max: 1, wait: ms(1000) });
+                assert!(matches!(polled, ConsumerReply::Batches(batches) if batches.len() == 1));
 
-            cluster.call(&consumer, ConsumerCall::Processed { topic: TOPIC.into(), partition: 0, next: 1 });
-            cluster.event(&consumer, |event| *event == ConsumerEvent::Committed(vec![(TOPIC.into(), 0, 1)]));
+                cluster.call(&consumer, ConsumerCall::Processed { topic: TOPIC.into(), partition: 0, next });
+                let committed = ConsumerEvent::Committed(vec![(TOPIC.into(), 0, next)]);
+                cluster.event(&consumer, |event| *event == committed);
+            }
 
             cluster.call(&consumer, ConsumerCall::Close);
             cluster.call(&producer, ProducerCall::Close);

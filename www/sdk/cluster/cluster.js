@@ -124,8 +124,8 @@ export class Cluster {
     if (this.#catalog.settings) this.#earlierBrokers = this.#catalog.brokers
     if (this.#dataDeleted) void watchCatalog(this.name, this.clusterId, this.#dataDeleted, this.#closing.signal)
     const { stored, fromFiles } = rereadFiles(this.#catalog, config, this.#options.namesInFiles)
-    const { settings, hasTestProfile, store } = settle(stored, { ...this.#options, config })
-    this.#settings = hasTestProfile ? { ...settings, profile: 'test' } : settings
+    const { settings, store } = settle(stored, { ...this.#options, config })
+    this.#settings = this.#options.hasTestProfile ? { ...settings, profile: 'test' } : settings
     this.#workers.ignoredConfigs.checkStatic(settings.config)
     await within(
       READY_WAIT_MS,

@@ -12,7 +12,7 @@ import {
   text,
   whole,
 } from '../base/index.js'
-import { configTexts, settle, splitProfile } from './settings.js'
+import { configTexts, settle } from './settings.js'
 import { startTopics } from './start-topics.js'
 
 /** @template T @typedef {import('../base/options.js').Rule<T>} Rule */
@@ -80,7 +80,9 @@ export function checkOptions(given, storage) {
   /** @type {string[] | undefined} */ const namesInFiles = given[NAMES_IN_FILES]
   return {
     ...options,
-    ...splitProfile(options.profile),
+    // The profile `test` is not stored, because earlier releases could not open such a cluster.
+    profile: options.profile === 'test' ? undefined : options.profile,
+    hasTestProfile: options.profile === 'test',
     namesInFiles,
     temporary: given[TEMPORARY],
     topics,
@@ -101,7 +103,9 @@ function warnOfIgnored({ storage, dataDir, tabs, wait, takeOver, workerUrl, hubU
 function checkDefaults(given) {
   if (!given) return undefined
   const checked = check(given, { profile, config, store: by(flag, true) })
-  const asked = { ...splitProfile(checked.profile), config: configTexts(checked.config) }
-  const { settings, hasTestProfile } = settle(null, asked)
-  return { ...settings, hasTestProfile, store: checked.store }
+  if (checked.profile === 'test')
+    throw new TabmqOptionError('defaults.profile', "can't be 'test', which is not stored. Use the option profile")
+
+  const { settings } = settle(null, { profile: checked.profile, config: configTexts(checked.config) })
+  return { ...settings, store: checked.store }
 }

@@ -5,8 +5,8 @@ import { TabmqOptionError, entriesOf } from '../base/index.js'
 /** @typedef {import('../index.js').ClusterSettings} Settings */
 /**
  * What the options of `createCluster` say of the settings. A config that is null goes back to its default.
- * @typedef {{ profile?: Settings['profile'], hasTestProfile?: boolean, config: Record<string, string | null>,
- *   defaults?: Settings & { hasTestProfile: boolean, store: boolean } }} Asked
+ * @typedef {{ profile?: Settings['profile'], config: Record<string, string | null>,
+ *   defaults?: Settings & { store: boolean } }} Asked
  */
 
 /** For a tab that continues with the stored settings. @type {Asked} */
@@ -19,28 +19,16 @@ const CONFIG_CHARACTERS_MAX = 1_000_000
 const withoutUnit = (name) => name.replace(/\.(ms|minutes|hours)$/, '')
 
 /**
- * The profile `test` is not stored, because earlier releases could not open such a cluster. It counts for one run, and
- * leaves the stored profile as it is.
- * @param {import('../index.js').ClusterOptions['profile']} profile
- * @returns {Pick<Asked, 'profile' | 'hasTestProfile'>}
- */
-export const splitProfile = (profile) =>
-  profile === 'test' ? { profile: undefined, hasTestProfile: true } : { profile, hasTestProfile: false }
-
-/**
  * The settings with which the brokers start, and whether to store them.
- * @param {Settings | null} stored
- * @param {Asked} asked
- * @returns {{ settings: Settings, hasTestProfile: boolean, store: boolean }}
+ * @param {Settings | null} stored @param {Asked} asked @returns {{ settings: Settings, store: boolean }}
  */
-export function settle(stored, { profile, hasTestProfile, config, defaults }) {
+export function settle(stored, { profile, config, defaults }) {
   const base = stored ?? defaults ?? { profile: 'kafka', config: {} }
   const given = Object.entries(config).flatMap(([name, value]) => (value === null ? [] : [[name, value]]))
   const replaced = new Set(given.map(([name]) => withoutUnit(name)))
   const kept = Object.entries(base.config).filter(([name]) => config[name] !== null && !replaced.has(withoutUnit(name)))
   return {
     settings: { profile: profile ?? base.profile, config: Object.fromEntries([...kept, ...given]) },
-    hasTestProfile: Boolean(hasTestProfile || (!profile && !stored && defaults?.hasTestProfile)),
     store: stored !== null || defaults?.store !== false,
   }
 }

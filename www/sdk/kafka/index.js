@@ -10,6 +10,7 @@ export {
   PartitionAssigners,
   letterTopicOf,
   watchRebalances,
+  withPromptCommits,
 } from './consumer/index.js'
 export { BatchReader, decodeBatches, inspectBatch } from './batches.js'
 export { Kafka } from './kafka.js'

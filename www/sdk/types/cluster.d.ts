@@ -20,6 +20,7 @@ import type { DrainedOptions, WaitForOptions, WaitResult } from './waits.js'
 
 /** The rules of a cluster, which are stored with its data. */
 export interface ClusterSettings {
+  /** The profile 'test' is not stored, so it doesn't show here. */
   profile: 'lab' | 'kafka'
   config: Record<string, string>
 }

@@ -222,10 +222,7 @@ export interface RunOptions<T = Value> {
    * yet).
    */
   autoCommit?: boolean
-  /**
-   * Maximum time in ms from the processing of a record to its commit. By default it is 100, and the first commit after a
-   * pause is sent as soon as the handlers have finished.
-   */
+  /** Maximum time in ms from the processing of a record to its commit; default 100. */
   autoCommitInterval?: number
   /** Commits as soon as this many processed records are not committed. */
   autoCommitThreshold?: number

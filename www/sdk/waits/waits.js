@@ -4,6 +4,7 @@
 // therefore ends after two polls in a row that find no work, and the same ends of logs and counters of queues. Those only grow, so
 // everything was finished at the same moment between the two polls.
 import { KafkaJSNonRetriableError, KafkaJSTimeout } from '../base/index.js'
+import { withPromptCommits } from '../kafka/index.js'
 import { asking, sleep, within } from '../platform/index.js'
 import { checkDrained } from './drained.js'
 import { Findings, keyOf } from './findings.js'
@@ -92,9 +93,9 @@ export class Waits {
   /** @param {unknown} given */
   drained(given) {
     const options = drainedOptions(given)
-    return this.#wait('The work was not finished', options, (poll) =>
-      checkDrained(poll, [...this.#jobWorkers.values()]),
-    )
+    /** @param {Poll} poll */
+    const check = (poll) => checkDrained(poll, [...this.#jobWorkers.values()])
+    return withPromptCommits(() => this.#wait('The work was not finished', options, check))
   }
 
   /** Call it when a reset has deleted the queues, whose names the next test may use again. */

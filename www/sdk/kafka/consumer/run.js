@@ -1,6 +1,13 @@
 // One run of a consumer, from `run` to `stop`. It starts and ends a Rust consumer, and passes on its events and the
 // program's calls. delivery.js passes the records to the handlers.
-import { ConsumerHost, awaitStarts, keepStarts, refreshMetadata, suspendConsumer } from '../../tabmq.js'
+import {
+  ConsumerHost,
+  awaitStarts,
+  keepStarts,
+  refreshMetadata,
+  setPromptCommits,
+  suspendConsumer,
+} from '../../tabmq.js'
 import { KafkaJSNonRetriableError, coded, groupError, messageOf, typed } from '../../base/index.js'
 import { asking, endWith, onFreeze, whileOpen } from '../../platform/index.js'
 import { BatchesInFlight } from './batches-in-flight.js'
@@ -10,6 +17,7 @@ import { EVENTS } from './events.js'
 import { Handover } from './handover.js'
 import { startedLate, stoppedEarly } from './lifecycle.js'
 import { Member, includes } from './member.js'
+import { watchAwaitedCommits } from './prompt-commits.js'
 import { watchTopics } from './topic-changes.js'
 import { Warnings } from './warnings.js'
 
@@ -112,8 +120,6 @@ export class ConsumerRun {
         pacedBatches: !options.eachBatch,
         heartbeatIntervalMs: consumer.heartbeatInterval,
         autoCommitMs: options.autoCommit && consumer.groupId ? (options.autoCommitInterval ?? AUTO_COMMIT_MS) : null,
-        // A program that sets the interval may want its commits late.
-        promptCommits: options.autoCommitInterval === undefined,
         minBytes: Math.max(1, consumer.minBytes),
         maxBytes: consumer.maxBytes,
         maxBytesPerPartition: consumer.maxBytesPerPartition,
@@ -156,6 +162,10 @@ export class ConsumerRun {
         if (group === this.#groupId) this.#host.heartbeat()
       }),
     ]
+    // A program that sets the interval may want its commits late.
+    if (options.autoCommitInterval === undefined)
+      this.#unwatches.push(watchAwaitedCommits((isPrompt) => setPromptCommits(this.#host, isPrompt)))
+
     this.#unlisten = endWith(closed, {
       end: (reason) => {
         this.#host.end(reason)

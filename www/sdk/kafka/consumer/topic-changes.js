@@ -1,7 +1,7 @@
 // Tells a consumer when one of its topics is created or gets more partitions. Its own metadata may be ten seconds old.
 
-/** A broker learns of a change later than the controller that reports it, so the listener is called after each of these, in ms. */
-const DELAYS_MS = [0, 100, 1000]
+/** A slow broker may not have the change yet, so the listener is called again after each of these, in ms. */
+const DELAYS_MS = [100, 1000]
 
 /**
  * Returns a function that ends the watch.
@@ -16,6 +16,7 @@ export function watchTopics(watch, topics, listener) {
 
   const unwatch = watch?.(({ type, topic }) => {
     if ((type !== 'topicCreated' && type !== 'partitionsCreated') || !topics.has(topic)) return
+    listener()
     cancel()
     timers = DELAYS_MS.map((delay) => setTimeout(listener, delay))
   })
