@@ -25,7 +25,7 @@ const BENCHMARKS = {
     prepares: true,
   },
   scaling: { what: 'the cost of ten times the delayed jobs, waits and names of jobs', seconds: 120 },
-  waiting: { what: "waiting clients' processor time in Node, and their requests while a broker is down", seconds: 300 },
+  waiting: { what: "waiting clients' processor time in Node, and their requests while a broker is down", seconds: 330 },
   baseline: {
     what: 'speed, a first visit and size, beside the last release',
     seconds: 240,

@@ -2,9 +2,13 @@
 import { mkdtemp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { fromRoot } from './tools.mjs'
 
 /** @type {import('./supervise.mjs').Job & { scratch: string }} */
 export const job = JSON.parse(process.argv[2])
+
+/** True if `--dist` has named a build, which may lack a feature. */
+export const isOtherBuild = job.dist !== fromRoot('dist')
 
 /** Thrown where this machine lacks something. The message says what to install. */
 export class Skip extends Error {}

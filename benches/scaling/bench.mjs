@@ -1,6 +1,6 @@
 // What ten times as much of one thing costs in Node. The CPU time is that of all threads of this process.
 import { column, median, ratio, timed, whole } from '../harness/figures.js'
-import { jobsPackage, progress, report, rounds, sized } from '../harness/job.mjs'
+import { isOtherBuild, jobsPackage, progress, report, rounds, sized } from '../harness/job.mjs'
 import { openCluster } from '../harness/node-cluster.mjs'
 
 /** @typedef {import('/sdk/index.js').Cluster} Cluster */
@@ -32,7 +32,7 @@ export async function measure() {
     rows.push([row.name, ...cells(row.count, few), ''])
     rows.push(['', ...cells(10 * row.count, many), few && many ? ratio(many.cpuMs / few.cpuMs) : ''])
   }
-  await report('scaling', ['', 'count', 'ms', 'CPU time, ms', 'of a tenth'], rows)
+  await report('scaling', ['', 'count', 'ms', 'CPU time, ms', 'times the row above'], rows)
 }
 
 /**
@@ -59,7 +59,7 @@ async function costOf({ prepare }, count) {
       const { user, system } = process.cpuUsage(before)
       costs.push({ ms, cpuMs: (user + system) / 1000 })
     } catch (error) {
-      if (!error.name.includes('Timeout')) throw error
+      if (!isOtherBuild || !error.name.includes('Timeout')) throw error
       progress(`${count}, round ${round}: ${error.message}`)
       return undefined
     } finally {

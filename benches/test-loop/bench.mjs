@@ -30,7 +30,11 @@ const ROWS = [
   { name: 'a test with amqplib', options: {}, measure: amqpTests },
   { name: 'a test with amqplib, 3 brokers', options: { brokers: 3 }, measure: amqpTests },
   { name: 'a test with jobs', options: {}, measure: jobTests },
-  { name: "a test with kafkajs's defaults", options: ONE_BROKER, measure: (cluster) => kafkajsTests(cluster, 1) },
+  {
+    name: "a test with kafkajs's defaults",
+    options: ONE_BROKER,
+    measure: (cluster) => kafkajsTests(cluster, sized(2, 1)),
+  },
   {
     name: 'the same with the profile `test`',
     options: { ...ONE_BROKER, profile: 'test' },

@@ -17,7 +17,8 @@ import { openCluster } from '../harness/node-cluster.mjs'
  */
 
 const SETTLE_MS = sized(3000, 1)
-const WATCH_MS = sized(4000, 300)
+/** As long as an idle fetch of kafkajs. */
+const WATCH_MS = sized(5000, 300)
 const TOPIC = 'orders'
 
 /** @type {Row[]} */
@@ -28,6 +29,7 @@ const IDLE_ROWS = [
   { name: "amqplib's consumer", start: amqpConsumer },
   { name: "kafkajs's consumer", start: kafkajsConsumer },
   { name: 'the same with the profile `test`', options: { profile: 'test' }, start: kafkajsConsumer },
+  { name: 'the same with 3 brokers', options: { profile: 'test', brokers: 3 }, start: kafkajsConsumer },
 ]
 
 /**

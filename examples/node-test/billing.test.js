@@ -13,7 +13,7 @@ before(async () => {
     'num.partitions': 3,
     // The leader of this one partition coordinates all groups.
     'offsets.topic.num.partitions': 1,
-    // A crashed broker is noticed after one second instead of nine.
+    // A crashed broker is replaced within a few seconds instead of ten.
     'broker.session.timeout.ms': 1000,
     'broker.heartbeat.interval.ms': 200,
   }
