@@ -52,7 +52,7 @@ pub struct Stage {
 impl Stage {
     /// A running cluster, 1 ms before the run begins.
     ///
-    /// Elections are random, but the text of a lesson names brokers. So clusters are started with one seed after the
+    /// The winner of an election depends on the seed, but the text of a lesson names brokers. So clusters are started with one seed after the
     /// other, until the last voter wins the first election.
     pub fn boot(script: &Script) -> Read<Self> {
         let wanted = script.cluster.voters().pop();

@@ -35,9 +35,15 @@ const REPLAY_WAIT_MAX: Duration = Duration::from_millis(200);
 /// Both waits together stay below the 2 seconds after which tabmq's clients give up a request for metadata.
 const READY_WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// The requests that wait, in their order on each connection. It has no `Debug`, because they may contain keys.
+/// The requests that wait. It has no `Debug`, because they may contain keys.
 #[derive(Clone, Default)]
-pub(super) struct DeferredRequests(SortedMap<Conn, VecDeque<Deferred>>);
+pub(super) struct DeferredRequests {
+    /// In the order in which they have come.
+    by_conn: SortedMap<Conn, VecDeque<Deferred>>,
+    /// The topics whose creation has failed in this turn. They stay in `Broker::creating` until the requests that have waited
+    /// for them are served, which would otherwise begin the creation again.
+    refused_topics: Vec<TopicName>,
+}
 
 #[derive(Clone)]
 struct Deferred {
@@ -64,7 +70,7 @@ enum Wait {
 
 impl DeferredRequests {
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        self.0.values().filter_map(|queue| Some(queue.front()?.deadline)).min()
+        self.by_conn.values().filter_map(|queue| Some(queue.front()?.deadline)).min()
     }
 }
 
@@ -76,7 +82,7 @@ impl Broker {
             && self.quorum.hears_leader()
             && matches!(&body, Frozen(request) if self.needs_newest_metadata(request));
         // A follower has two fetches in flight, and its session needs them in order.
-        if !is_ahead && !self.deferred.0.contains_key(&conn) {
+        if !is_ahead && !self.deferred.by_conn.contains_key(&conn) {
             return self.serve_replayed(conn, asked, body);
         }
 
@@ -103,9 +109,13 @@ impl Broker {
 
     /// Serves the requests whose wait is over. Returns false if there was none.
     pub(super) fn serve_deferred(&mut self, now: Instant) -> bool {
-        self.resume_deferred(now, |broker, _, deferred| {
+        let has_resumed = self.resume_deferred(now, |broker, _, deferred| {
             deferred.deadline <= now || broker.is_over(&deferred.wait)
-        })
+        });
+        for topic in self.deferred.refused_topics.drain(..) {
+            self.creating.remove(&topic);
+        }
+        has_resumed
     }
 
     /// Serves all waiting requests of clients with what there is.
@@ -114,35 +124,31 @@ impl Broker {
     }
 
     /// Takes the controller's reply to an automatic creation of `topics`.
-    pub(super) fn creation_ended(&mut self, now: Instant, topics: &[TopicName], reply: &Reply) {
-        for topic in topics.iter().filter(|topic| exists_after(reply, topic)) {
+    pub(super) fn creation_ended(&mut self, topics: Vec<TopicName>, reply: &Reply) {
+        let (created, refused): (Vec<_>, Vec<_>) =
+            topics.into_iter().partition(|topic| exists_after(reply, topic));
+        for topic in &created {
             self.creating.remove(topic);
         }
 
-        // The refused topics are still in `creating`, so the requests that are served here don't create them again.
-        let is_refused = |topic: &TopicName| topics.contains(topic) && self.creating.contains(topic);
-        for deferred in self.deferred.0.values_mut().flatten() {
+        for deferred in self.deferred.by_conn.values_mut().flatten() {
             if let Wait::Topics(awaited) = &mut deferred.wait {
-                awaited.retain(|topic| !is_refused(topic));
+                awaited.retain(|topic| !refused.contains(topic));
             }
         }
-        self.serve_deferred(now);
-
-        for topic in topics {
-            self.creating.remove(topic);
-        }
+        self.deferred.refused_topics.extend(refused);
     }
 
     /// The queue of a connection, whose further requests are held back from now on.
     fn deferred_of(&mut self, conn: Conn) -> &mut VecDeque<Deferred> {
         self.connections.hold(conn, true);
-        self.deferred.0.entry(conn).or_default()
+        self.deferred.by_conn.entry(conn).or_default()
     }
 
     /// Serves the first request of each connection for as long as it `is_due`. Returns false if none was.
     fn resume_deferred(&mut self, now: Instant, is_due: impl Fn(&Self, Conn, &Deferred) -> bool) -> bool {
         let mut has_resumed = false;
-        let conns: Vec<Conn> = self.deferred.0.keys().copied().collect();
+        let conns: Vec<Conn> = self.deferred.by_conn.keys().copied().collect();
         for conn in conns {
             while self.first_deferred(conn).is_some_and(|deferred| is_due(self, conn, deferred)) {
                 self.resume_first(now, conn);
@@ -153,14 +159,14 @@ impl Broker {
     }
 
     fn first_deferred(&self, conn: Conn) -> Option<&Deferred> {
-        self.deferred.0.get(&conn)?.front()
+        self.deferred.by_conn.get(&conn)?.front()
     }
 
     fn resume_first(&mut self, now: Instant, conn: Conn) {
-        let Some(queue) = self.deferred.0.get_mut(&conn) else { return };
+        let Some(queue) = self.deferred.by_conn.get_mut(&conn) else { return };
         let Some(Deferred { asked, body, wait, .. }) = queue.pop_front() else { return };
         if queue.is_empty() {
-            self.deferred.0.remove(&conn);
+            self.deferred.by_conn.remove(&conn);
             self.connections.hold(conn, false);
         }
 

@@ -682,7 +682,7 @@ impl Broker {
                 };
                 self.loopback.push_back((id, result));
             }
-            Some(Origin::Creating { topics, .. }) => self.creation_ended(now, &topics, &reply),
+            Some(Origin::Creating { topics, .. }) => self.creation_ended(topics, &reply),
             None => {}
         }
     }

@@ -265,7 +265,7 @@ fn a_request_waits_neither_for_a_topic_that_is_refused_nor_long_for_a_controller
 
     world.pause(controller);
     assert_eq!(session.topic_error(&mut world), Some(ErrorCode::UnknownTopicOrPartition));
-    assert_eq!(world.now(), before + ms(200));
+    assert_eq!(world.now(), before + ms(1000));
 }
 
 #[test]

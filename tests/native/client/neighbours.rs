@@ -49,10 +49,19 @@ fn through_crashes_only_calls_that_are_too_large_or_too_hasty_fail_and_the_rest_
         let victim = BrokerId(1 + rng.below(3) as i32);
         let mut numbers = BTreeMap::new();
         let mut may_fail = BTreeSet::new();
+        let mut keyless_numbers = BTreeSet::new();
+        let mut crashed_at = rig.now();
+        let mut outage = ms(0);
         for number in 0..400 {
             match number {
-                100 => rig.bench.world.crash(victim),
-                300 => rig.bench.world.start(victim),
+                100 => {
+                    rig.bench.world.crash(victim);
+                    crashed_at = rig.now();
+                }
+                300 => {
+                    rig.bench.world.start(victim);
+                    outage = rig.now().since(crashed_at);
+                }
                 _ if rng.below(8) == 0 => rig.run_for(ms(rng.below(300))),
                 _ => {}
             }
@@ -62,6 +71,9 @@ fn through_crashes_only_calls_that_are_too_large_or_too_hasty_fail_and_the_rest_
             let value = format!("{number:width$}", width = if is_large { 3000 } else { 300 });
             let record =
                 if rng.below(2) == 0 { keyless(&value) } else { record(&format!("{number}"), &value) };
+            if record.key.is_none() {
+                keyless_numbers.insert(number);
+            }
             let call = producer.call(&mut rig.bench.world, send_to(TOPIC, vec![record], -1, timeout));
             numbers.insert(call, number);
             if is_large || timeout.is_some() {
@@ -73,7 +85,10 @@ fn through_crashes_only_calls_that_are_too_large_or_too_hasty_fail_and_the_rest_
         let logs = stored_numbers(&mut rig, replicas);
         let stored: BTreeSet<u64> = logs.concat().into_iter().collect();
         assert_eq!(stored.len(), logs.concat().len(), "seed {seed}: a duplicate");
-        assert!(logs.iter().all(|log| log.is_sorted()), "seed {seed}: {logs:?}");
+        // Records without a key give up their order when they have waited 5 seconds for a leader.
+        let may_move = |number: &u64| replicas == 1 && keyless_numbers.contains(number) && outage > ms(4000);
+        let is_in_order = |log: &Vec<u64>| log.iter().filter(|number| !may_move(number)).is_sorted();
+        assert!(logs.iter().all(is_in_order), "seed {seed}: {logs:?}");
         for (_, call, result) in producer.take_replies() {
             match result {
                 Ok(_) => assert!(stored.contains(&numbers[&call]), "seed {seed}: {call:?} is lost"),
