@@ -30,10 +30,11 @@ use tabmq_quorum::Starting;
 use super::connections::Conn;
 use super::{Asked, Broker};
 
-/// It is short, because a follower's fetch of all its partitions waits if one of them is new.
-const REPLAY_WAIT_MAX: Duration = Duration::from_millis(200);
-/// Both waits together stay below the 2 seconds after which tabmq's clients give up a request for metadata.
-const READY_WAIT_MAX: Duration = Duration::from_secs(1);
+/// It is short, because a client may have a short request timeout, and because a follower's fetch of all its partitions waits
+/// if one of them is new.
+const WAIT_MAX: Duration = Duration::from_millis(200);
+/// For the other clients in the profile `test`, whose backoff can be as long.
+const TEST_PROFILE_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// The requests that wait. It has no `Debug`, because they may contain keys.
 #[derive(Clone, Default)]
@@ -87,13 +88,14 @@ impl Broker {
         }
 
         let wait = Wait::Replay(if is_ahead { known_end } else { Offset::ZERO });
-        let deadline = asked.now + REPLAY_WAIT_MAX;
+        let deadline = asked.now + WAIT_MAX;
         self.deferred_of(conn).push_back(Deferred { asked, body, wait, deadline });
     }
 
     /// Serves a client's request that needs no controller, when its topics and its coordinator are ready.
     pub(super) fn serve_when_ready(&mut self, conn: Conn, asked: Asked, body: AnyRequest) {
-        let may_wait = self.test_profile.is_some() || self.connections.is_own_client(conn);
+        let is_own = self.connections.is_own_client(conn);
+        let may_wait = is_own || self.test_profile.is_some();
         let wait = match &body {
             Frozen(request) if may_wait && self.quorum.hears_leader() => self.begin_wait(&asked, request),
             _ => None,
@@ -102,8 +104,8 @@ impl Broker {
             return self.serve_here(asked, body);
         };
 
+        let deadline = asked.now + if is_own { WAIT_MAX } else { TEST_PROFILE_WAIT_MAX };
         // Whatever else waits on this connection has come later.
-        let deadline = asked.now + READY_WAIT_MAX;
         self.deferred_of(conn).push_front(Deferred { asked, body, wait, deadline });
     }
 
@@ -205,9 +207,10 @@ impl Broker {
         match wait {
             // A new leader may have truncated the log meanwhile.
             Wait::Replay(end) => self.replayed >= self.quorum.known_end_offset().min(*end),
-            Wait::Topics(topics) => topics
-                .iter()
-                .all(|topic| self.image.topic_id(topic).is_some() && !self.creating.contains(topic)),
+            Wait::Topics(topics) => topics.iter().all(|topic| {
+                let is_created = self.image.topic_id(topic).is_some() && !self.creating.contains(topic);
+                is_created || self.deferred.refused_topics.contains(topic)
+            }),
             Wait::Group(group) => {
                 self.coordinators.groups.serves(group) != Err(ErrorCode::CoordinatorLoadInProgress)
             }

@@ -4,7 +4,7 @@
 //! requests repeat a question, so they back off.
 
 use tabmq_base::mutation::{Mutation, mutated};
-use tabmq_base::sorted::SortedMap;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, TopicName, TopicPartition, Uuid};
 use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
@@ -101,9 +101,17 @@ impl Net {
         }
     }
 
-    /// Notes that no call waits for a topic any more.
-    pub(crate) fn clear_missing(&mut self) {
-        self.missing.clear();
+    pub(crate) fn has_missing_topics(&self) -> bool {
+        !self.missing.is_empty()
+    }
+
+    /// Forgets the missing topics that no call waits for. One that the brokers have refused stays, so that the request of the
+    /// next call counts as a repetition.
+    pub(crate) fn keep_missing(&mut self, awaited: &SortedSet<TopicName>) {
+        let is_refused = |topic: &TopicName| {
+            self.topics.get(topic).and_then(|known| known.error).is_some_and(|error| !error.is_retriable())
+        };
+        self.missing.retain(|topic| awaited.contains(topic) || is_refused(topic));
     }
 
     /// No request for metadata creates this topic, until another call needs it.

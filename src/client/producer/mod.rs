@@ -307,9 +307,7 @@ impl Client for Producer {
                 break;
             }
         }
-        if self.sends.is_empty() && self.counts.is_empty() {
-            self.net.clear_missing();
-        }
+        self.give_up_missing_topics();
         self.net.refresh_if_due(now);
         self.answer_counts(now);
         if self.closing.is_some() && self.sends.is_empty() {

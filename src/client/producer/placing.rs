@@ -51,14 +51,27 @@ impl Producer {
         self.tried.count = self.waiting.len();
     }
 
-    /// The topics that calls wait for, and that do not exist. A topic may come several times.
-    pub fn unknown_topics(&self) -> impl Iterator<Item = &TopicName> {
+    /// The topics that calls wait for. A topic may come several times.
+    fn awaited_topics(&self) -> impl Iterator<Item = &TopicName> {
         let batched = self.queues.iter().filter(|(_, queue)| !queue.batches.is_empty());
         let awaited = self.tried.topics.iter().chain(self.counts.values().map(|(topic, _)| topic));
-        let awaited = awaited.chain(batched.map(|((topic, _), _)| topic));
+        awaited.chain(batched.map(|((topic, _), _)| topic))
+    }
+
+    /// A missing topic slows down the requests for all others, so it counts only while a call waits for it.
+    pub(super) fn give_up_missing_topics(&mut self) {
+        if self.net.has_missing_topics() && self.tried.count == self.waiting.len() {
+            let awaited = self.awaited_topics().cloned().collect();
+            self.net.keep_missing(&awaited);
+        }
+    }
+
+    /// The topics that calls wait for, and that do not exist. A topic may come several times.
+    pub fn unknown_topics(&self) -> impl Iterator<Item = &TopicName> {
         // With ZooKeeper, a topic that is to be created has the second code.
         let unknown = [ErrorCode::UnknownTopicOrPartition, ErrorCode::LeaderNotAvailable].map(Some);
-        awaited.filter(move |topic| self.net.topic(topic).is_some_and(|meta| unknown.contains(&meta.error)))
+        self.awaited_topics()
+            .filter(move |topic| self.net.topic(topic).is_some_and(|meta| unknown.contains(&meta.error)))
     }
 
     /// Fails the calls that wait for a topic which can't be created. Their records for that topic are never sent.

@@ -122,6 +122,13 @@ impl Producer {
         self.recreated.remove(topic);
         self.tried = Tried::default();
 
+        // The pauses were those of the old topic.
+        for place in &places {
+            if let Some(queue) = self.queues.get_mut(place) {
+                queue.retry_at = None;
+            }
+        }
+
         let entries = self.take_entries(&places, None);
         let gone = places.into_iter().filter(|(_, partition)| *partition >= partitions).collect();
         self.fail_unsent(gone, &ClientError::protocol(ErrorCode::UnknownTopicOrPartition, None));

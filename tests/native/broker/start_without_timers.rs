@@ -8,7 +8,7 @@ use tabmq::protocol::{ApiKey, ErrorCode, Request, Response, decode_response, enc
 use tabmq::sim::{ClientConn, Latencies, Tapped, ToClient, World};
 use tabmq::time::Duration;
 use tabmq::types::BrokerId;
-use tabmq_broker::HoldClients;
+use tabmq_broker::{HoldClients, use_test_profile};
 
 use crate::support::clients::ms;
 use crate::support::{Bench, START, configs};
@@ -265,7 +265,7 @@ fn a_request_waits_neither_for_a_topic_that_is_refused_nor_long_for_a_controller
 
     world.pause(controller);
     assert_eq!(session.topic_error(&mut world), Some(ErrorCode::UnknownTopicOrPartition));
-    assert_eq!(world.now(), before + ms(1000));
+    assert_eq!(world.now(), before + ms(200));
 }
 
 #[test]
@@ -347,4 +347,60 @@ fn a_reset_begins_by_serving_the_requests_that_wait() {
     world.connect(BrokerId(1));
     session.receive(world, ApiKey::Metadata, 12);
     assert_eq!(world.now(), held_at);
+}
+
+/// The errors of another client's transactions, each of which begins as soon as the last one has ended.
+fn errors_of_transactions(has_test_profile: bool) -> Vec<i16> {
+    let mut bench = start(1, &[1, 2, 3], ms(0), Latencies::default());
+    produce_first_records(&mut bench);
+    let world = &mut bench.world;
+    for id in world.ids().into_iter().filter(|_| has_test_profile) {
+        use_test_profile(world.broker_mut(id).unwrap());
+    }
+
+    let id = TransactionalId("billing".into());
+    let find = FindCoordinatorRequest::default().with_key("billing".into()).with_key_type(1);
+    let Response::FindCoordinator(found) =
+        Session::open(world, BrokerId(1), "tabmq").ask(world, 3, find.into())
+    else {
+        panic!()
+    };
+    let coordinator = BrokerId(found.node_id.0);
+    let init = InitProducerIdRequest::default()
+        .with_transactional_id(Some(id.clone()))
+        .with_transaction_timeout_ms(1000);
+    let Response::InitProducerId(producer) =
+        Session::open(world, coordinator, "tabmq").ask(world, 4, init.into())
+    else {
+        panic!()
+    };
+
+    let topic = add_partitions_to_txn_request::AddPartitionsToTxnTopic::default()
+        .with_name(messages::TopicName(TOPIC.into()))
+        .with_partitions(vec![0, 1, 2]);
+    let add = AddPartitionsToTxnRequest::default()
+        .with_v3_and_below_transactional_id(id.clone())
+        .with_v3_and_below_producer_id(producer.producer_id)
+        .with_v3_and_below_producer_epoch(producer.producer_epoch)
+        .with_v3_and_below_topics(vec![topic]);
+    let end = EndTxnRequest::default()
+        .with_transactional_id(id)
+        .with_producer_id(producer.producer_id)
+        .with_producer_epoch(producer.producer_epoch)
+        .with_committed(true);
+
+    let mut session = Session::open(world, coordinator, "other");
+    let mut errors = Vec::new();
+    for _ in 0..5 {
+        let Response::AddPartitionsToTxn(added) = session.ask(world, 3, add.clone().into()) else { panic!() };
+        errors.push(added.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code);
+        session.ask(world, 3, end.clone().into());
+    }
+    errors
+}
+
+#[test]
+fn only_in_the_test_profile_a_transaction_waits_for_the_end_of_the_last_one() {
+    assert!(errors_of_transactions(false).contains(&ErrorCode::ConcurrentTransactions.code()));
+    assert_eq!(errors_of_transactions(true), [0; 5]);
 }

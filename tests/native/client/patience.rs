@@ -221,7 +221,7 @@ fn requests_for_missing_topics_slow_down_although_new_calls_keep_coming() {
 
     for link in [of_producer, of_admin] {
         let count = late_metadata_requests(&link.borrow(), rig.now());
-        assert!((15..=35).contains(&count), "{count} requests in 10 s");
+        assert!((15..=30).contains(&count), "{count} requests in 10 s");
     }
 }
 
@@ -271,21 +271,22 @@ fn the_creation_of_a_topic_waits_briefly_for_a_paused_broker_and_not_for_a_crash
 fn send_to_each_topic(rig: &mut Rig, producer: &Handle<Producer>) {
     for number in 0..20 {
         let call = send_to(&format!("topic-{number}"), vec![record("a", "a:1")], -1, None);
-        rig.answer(producer, call, ms(190)).unwrap();
+        rig.answer(producer, call, ms(100)).unwrap();
     }
 }
 
 #[test]
-fn a_producer_that_outlives_its_topics_creates_them_again_without_a_backoff() {
+fn requests_for_a_refused_topic_slow_down_although_new_calls_keep_coming() {
     let mut rig = Rig::new(1);
-    let producer = rig.producer(producer_options());
-    send_to_each_topic(&mut rig, &producer);
+    let (producer, link) = rig.behind(Link::default(), producer("writer"));
+    let began = rig.now();
+    while rig.now().since(began) < ms(20_000) {
+        rig.answer(&producer, send_to("no spaces", vec![record("a", "a:1")], -1, None), ms(2000))
+            .unwrap_err();
+    }
 
-    let admin = rig.admin();
-    let topics = (0..20).map(|number| format!("topic-{number}")).collect();
-    rig.answer(&admin, AdminCall::DeleteTopics(topics), ms(1000)).unwrap();
-    rig.run_for(ms(20_000));
-    send_to_each_topic(&mut rig, &producer);
+    let count = late_metadata_requests(&link.borrow(), rig.now());
+    assert!(count <= 30, "{count} requests in 10 s");
 }
 
 #[test]

@@ -180,6 +180,21 @@ fn sends_to_one_topic_after_another() {
 }
 
 #[test]
+fn sends_of_a_producer_that_outlives_its_topics() {
+    on_each_cluster(|cluster| {
+        let admin = cluster.admin();
+        let producer = cluster.producer(producer_options());
+        for round in 0..6 {
+            if round % 2 == 1 {
+                cluster.call(&admin, create(TOPIC, 1));
+            }
+            cluster.call(&producer, send_one(TOPIC));
+            cluster.call(&admin, AdminCall::DeleteTopics(vec![TOPIC.to_owned()]));
+        }
+    });
+}
+
+#[test]
 fn a_send_to_a_partition_that_was_just_added() {
     on_each_cluster(|cluster| {
         let admin = cluster.admin();

@@ -11,7 +11,7 @@ const LIMIT = { timeout: 120_000 }
 const LONG_MS = 600_000
 /**
  * A client that waits for its fetch or its next heartbeat fails the test. It may back off, because on a busy machine the
- * broker's waits can run out. The Rust tests show in virtual time that it needn't.
+ * broker's waits can run out. The Rust tests check those waits in virtual time.
  */
 const RETRY = { retries: 20 }
 const SLOW_CLIENT = { retry: RETRY, requestTimeout: 2 * LONG_MS }
@@ -143,6 +143,7 @@ test('a data folder does not store the profile, and keeps the one that it has', 
     return { heartbeatMs, ...settings }
   }
 
+  // @ts-expect-error The types refuse it, too.
   await assert.rejects(reopen({ defaults: { profile: 'test' } }), /defaults.profile.*not stored/)
   assert.deepEqual(await reopen({ profile: 'test' }), { heartbeatMs: '100', profile: 'kafka', config: {} })
   assert.deepEqual(await reopen({}), { heartbeatMs: '5000', profile: 'kafka', config: {} })
