@@ -190,6 +190,8 @@ export interface JobsLink {
   obstacle(): string
   /** Grows when a reset or restore deletes all jobs. */
   resets?(): number
+  /** Calls `listener` when `resets` has grown. Returns a function that ends this. */
+  onReset?(listener: () => void): () => void
   /** Where the cluster's waits find the workers, with the names of their queues. */
   workers?: Map<object, string>
   /** The cluster's name, if it is on IndexedDB. */

@@ -110,6 +110,12 @@ export class BrokerPorts {
     return true
   }
 
+  /** The server has ended. An open port would keep it in the memory of a worker that runs the next one. */
+  closeAll() {
+    for (const conn of this.#ports.keys()) this.close(conn)
+    for (const { port } of this.#acceptors.values()) port?.close()
+  }
+
   /** The broker has closed a connection, has refused it, or has ended. @param {number} conn */
   closed(conn) {
     if (this.close(conn)) this.#take((server, now) => server.brokerClosed(now, conn))

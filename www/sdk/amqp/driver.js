@@ -279,6 +279,7 @@ export class Driver {
     this.#sharing?.stop()
     this.#drops.flush()
     this.#clients.hangUp()
-    this.#post({ type: 'ended', ...ending })
+    this.#brokers.closeAll()
+    this.#post({ type: 'ended', ...ending, memoryBytes: this.#memory.buffer.byteLength })
   }
 }

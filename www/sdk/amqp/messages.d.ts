@@ -124,6 +124,7 @@ export interface Link {
   storageProblem?(): string | undefined
   /** Grows when a reset or restore deletes the journal. */
   resets?(): number
+  onReset?(listener: () => void): () => void
   /** As in `JobsLink`. */
   storedAs?: string
   isDeleted?(): boolean
@@ -246,4 +247,4 @@ export type FromWorker =
   | { type: 'ping' }
   | { type: 'warning'; text: string }
   /** The last message. All connections of clients are closed. */
-  | ({ type: 'ended' } & Ending)
+  | ({ type: 'ended'; memoryBytes?: number } & Ending)

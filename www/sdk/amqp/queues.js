@@ -168,6 +168,7 @@ export class Queues {
       obstacle: () =>
         this.#link.storageProblem?.() ?? `its state is ${[this.state, this.reason].filter(Boolean).join(': ')}`,
       resets: this.#link.resets,
+      onReset: this.#link.onReset,
       workers: (this.#link.jobWorkers ??= new Map()),
       storedAs: this.#link.storedAs,
       isDeleted: this.#link.isDeleted,
@@ -304,7 +305,7 @@ export class Queues {
     return (this.#closing ??= this.#route.close({ cleanly }).then(() => {
       this.#link.closed.removeEventListener('abort', this.#clusterClosed)
       this.#link.queues = undefined
-      this.#files.pool.close()
+      this.#files.close()
       this.#set({ state: 'closed', reason: undefined })
     }))
   }

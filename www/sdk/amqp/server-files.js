@@ -2,9 +2,20 @@
 // when it becomes the host.
 import { WorkerPool, moduleAt } from '../platform/index.js'
 
+/** @import { BrokerWorker } from '../cluster/workers.js' */
+
+/** A wasm's memory never shrinks, so a worker whose server has needed more than this is not kept. */
+const KEPT_BYTES_MAX = 32 << 20
+
 export class ServerFiles {
   /** False until `openQueues` has succeeded. Until then, its caller gets the error of a missing file. */
   isRetried = false
+  /**
+   * The worker of the server that a reset has ended.
+   * @type {BrokerWorker | undefined}
+   */
+  #kept
+  #isClosed = false
 
   /** @param {import('./messages.js').Link} link @param {import('./options.js').Options} options */
   constructor(link, { wasmUrl, workerUrl }) {
@@ -15,5 +26,28 @@ export class ServerFiles {
   /** Never rejects: without the files, a tab can still use the server of another one. */
   load() {
     return Promise.allSettled([this.module(), this.pool.reserve(1)])
+  }
+
+  /** A worker for a new server. */
+  async take() {
+    const kept = this.#kept
+    this.#kept = undefined
+    return kept ?? this.pool.take('tabmq queues')
+  }
+
+  /**
+   * Keeps an idle worker for the next server, because a new one would take longer than all the rest of a reset.
+   * @param {BrokerWorker} worker
+   * @param {number} memoryBytes
+   */
+  keep(worker, memoryBytes) {
+    if (this.#isClosed || this.#kept || memoryBytes > KEPT_BYTES_MAX) this.pool.release(worker)
+    else this.#kept = worker
+  }
+
+  close() {
+    this.#isClosed = true
+    this.#kept?.terminate()
+    this.pool.close()
   }
 }

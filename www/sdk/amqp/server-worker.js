@@ -29,6 +29,9 @@ export class ServerWorker {
   /** @type {(() => void)[]} */ #pauses = []
   #isEnded = false
   #isLost = false
+  #hasSuccessor = false
+  /** The size of the wasm's memory at the end. A worker of an earlier release does not tell. */
+  #memoryBytes = Infinity
   /** @type {import('../cluster/faults.js').Faults | null | undefined} */ #faults
   /** @type {(ending: Ending) => void} */ #resolveEnded
   /** Resolves when the server has ended. @type {Promise<Ending>} */
@@ -51,8 +54,8 @@ export class ServerWorker {
 
   /** @param {Settings} settings */
   async #start({ files, cacheBytes }) {
-    const starting = files.pool.take('tabmq queues')
-    this.ended.then(async ({ cause }) => this.#release(await starting, files.pool, cause)).catch(() => {})
+    const starting = files.take()
+    this.ended.then(async ({ cause }) => this.#release(await starting, files, cause)).catch(() => {})
     const [module, worker] = await Promise.all([files.module(), starting])
     if (this.#isEnded) return
     this.#worker = worker
@@ -78,13 +81,15 @@ export class ServerWorker {
   }
 
   /**
-   * @param {import('../cluster/workers.js').BrokerWorker} worker @param {Settings['files']['pool']} pool
+   * @param {import('../cluster/workers.js').BrokerWorker} worker
+   * @param {Settings['files']} files
    * @param {Ending['cause']} cause
    */
-  #release(worker, pool, cause) {
+  #release(worker, files, cause) {
+    const { pool } = files
     if (!this.#worker) return pool.release(worker)
     if (this.#isLost || cause === 'crashed' || cause === 'notStarted') return worker.terminate()
-    if (!this.#early) return pool.release(worker)
+    if (!this.#early) return this.#hasSuccessor ? files.keep(worker, this.#memoryBytes) : pool.release(worker)
     const endWhenReady = (/** @type {(value: void) => void} */ resolve) => {
       worker.onmessage = ({ data }) => {
         if (data.type === 'ready') this.#send({ type: 'end' })
@@ -133,6 +138,7 @@ export class ServerWorker {
       case 'paused':
         return this.#pauses.shift()?.()
       case 'ended':
+        this.#memoryBytes = message.memoryBytes ?? Infinity
         return this.#finish(message)
     }
   }
@@ -204,8 +210,14 @@ export class ServerWorker {
     return new Promise((resolve) => this.#pauses.push(resolve))
   }
 
-  /** Ends the server. @param {{ cleanly: boolean }} how cleanly: it closes its connections, and commits, first */
-  async end({ cleanly }) {
+  /**
+   * Ends the server.
+   * @param {Object} how
+   * @param {boolean} how.cleanly it closes its connections, and commits, first
+   * @param {boolean} [how.hasSuccessor] another one will start in this tab, and can use the worker
+   */
+  async end({ cleanly, hasSuccessor = false }) {
+    this.#hasSuccessor = hasSuccessor
     if (this.#early) return this.#finish({ cause: 'stopped' })
     const done = stayAlive()
     this.post({ type: cleanly ? 'shutDown' : 'end' })

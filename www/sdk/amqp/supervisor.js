@@ -52,7 +52,7 @@ export class Supervisor {
     clearTimeout(this.#retry)
     this.server = null
     this.#set(change)
-    await server?.end({ cleanly })
+    await server?.end({ cleanly, hasSuccessor: change.state === 'loading' })
   }
 
   /** Resolves when the state is another than `loading`, or with false after the `timeout`. @returns {Promise<boolean>} */

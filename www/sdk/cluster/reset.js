@@ -168,7 +168,8 @@ export class Reset {
   /** Waits for each running broker. @param {string} what @param {(id: number) => Promise<boolean>} has */
   async #untilEach(what, has) {
     const waits = this.#running.map(async (id) => {
-      if (!(await askUntil(() => has(id), PAUSE_MS)))
+      // The first call may have made a change, which the second confirms. Only a broker that lags is polled.
+      if (!(await has(id)) && !(await askUntil(() => has(id), PAUSE_MS)))
         throw new KafkaJSTimeout(coded('unanswered', `Broker {id} has not ${what} in time`, { id }))
     })
     await Promise.all(waits)

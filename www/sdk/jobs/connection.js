@@ -8,6 +8,7 @@ import { Handover } from './handover.js'
 const WINDOW_BYTES = 4 << 20
 /** What a call counts besides its body and its note. */
 const CALL_BYTES = 256
+/** The pause after a connection was lost, unless a reset is the cause. */
 const RECONNECT_MS = 250
 /** These calls keep jobs from other workers. */
 const TELLING = ['claim', 'done', 'pause']
@@ -47,6 +48,12 @@ export class Connection {
   /** @type {(() => void) | undefined} */ #drained
   /** The last one heard of, for the next server. @type {{ pause: import('./frames.js').Pause, until: number, resets?: number } | undefined} */
   #paused
+  /**
+   * The link's count of resets at the last attempt to connect.
+   * @type {number | undefined}
+   */
+  #resets
+  #unwatchResets
   #linkClosed = () => this.#end(messageOf(this.#link.closed.reason))
 
   /**
@@ -62,6 +69,7 @@ export class Connection {
     this.#on = on
     this.handover = link.storedAs ? new Handover(link.storedAs, hello().name) : undefined
     link.closed.addEventListener('abort', this.#linkClosed)
+    this.#unwatchResets = link.onReset?.(() => this.#connectAfterReset())
     this.#connect()
   }
 
@@ -118,7 +126,18 @@ export class Connection {
     this.#end('they are closed')
   }
 
+  /**
+   * The host keeps the new connection waiting until its server is back. Connecting before the reset is known would tell that
+   * server of the last test's pause.
+   */
+  #connectAfterReset() {
+    if (this.#stream || this.#ending || this.#resets === this.#link.resets?.()) return
+    clearTimeout(this.#reconnection)
+    this.#connect()
+  }
+
   #connect() {
+    this.#resets = this.#link.resets?.()
     const read = frameReader((response) => stream === this.#stream && this.#heard(response))
     /** @type {PortStream} */
     const stream = new PortStream(this.#link.connect(), {
@@ -126,10 +145,14 @@ export class Connection {
         stream.markRead(chunk.byteLength)
         read(chunk)
       },
-      closed: () => stream === this.#stream && this.#drop(),
+      closed: () => {
+        if (stream !== this.#stream) return
+        this.#drop()
+        this.#connectAfterReset()
+      },
     })
     this.#stream = stream
-    const known = this.#paused?.resets === this.#link.resets?.() ? this.#paused : undefined
+    const known = this.#paused?.resets === this.#resets ? this.#paused : undefined
     const pause = known && { ...known.pause, leftMs: Math.max(0, known.until - Date.now()) }
     stream.write(headOf({ op: 'open', version: JOBS_VERSION, pause, ...this.#hello() }, 0))
   }
@@ -244,6 +267,7 @@ export class Connection {
   #end(reason) {
     this.#ending ??= reason
     this.#link.closed.removeEventListener('abort', this.#linkClosed)
+    this.#unwatchResets?.()
     clearInterval(this.#watchdog)
     this.#giveUp(reason)
   }

@@ -122,6 +122,8 @@ async function borrow(port) {
   const open = new Map()
   /** @type {Set<(group: string) => void>} */
   const rebalances = new Set()
+  /** @type {Set<() => void>} */
+  const resetListeners = new Set()
   const closing = closingForMany()
   /** @type {import('../messages.js').To<import('../messages.js').ToLender>} */ const lender = port
   let next = 0
@@ -154,7 +156,8 @@ async function borrow(port) {
           for (const listener of [...rebalances]) listener(message.group)
           return
         case 'reset':
-          return resets++
+          resets++
+          return resetListeners.forEach((listener) => listener())
         case 'over':
           isDeleted = Boolean(message.isDeleted)
           return closing.abort(new KafkaJSNonRetriableError(message.coded ?? String(message.reason)))
@@ -199,6 +202,10 @@ async function borrow(port) {
     closed: closing.signal,
     obstacle: () => storageProblem ?? 'the page that lends the cluster must call openJobs too',
     resets: () => resets,
+    onReset(listener) {
+      resetListeners.add(listener)
+      return () => resetListeners.delete(listener)
+    },
     storedAs,
     isDeleted: () => isDeleted,
     restored,

@@ -16,10 +16,11 @@ export function queueLink(cluster, feed, ownership) {
   let servers = cluster.bootstrapServers()
   // A new owner may name this tab as the host before it knows its brokers, and a server without any would load for ever.
   const noteServers = () => cluster.model.brokers.size > 0 && (servers = cluster.bootstrapServers())
-  feed.watch(({ type, topic }) => {
-    if (type === 'topicDeleted' && topic === JOURNAL_TOPIC) resets++
-    if (type === 'ownerGone') noteServers()
-  })
+  feed.watch(({ type }) => type === 'ownerGone' && noteServers())
+  /** @param {() => void} listener */
+  const onReset = (listener) =>
+    feed.watch(({ type, topic }) => type === 'topicDeleted' && topic === JOURNAL_TOPIC && listener())
+  onReset(() => resets++)
   return {
     version: QUEUES_VERSION,
     tab,
@@ -32,6 +33,7 @@ export function queueLink(cluster, feed, ownership) {
       feed.watch(({ type }) => /^owner(Changed|Gone|Failed)$/.test(type) && changed(type === 'ownerChanged')),
     storageProblem: () => feed.model.storageProblem(),
     resets: () => resets,
+    onReset,
     storedAs: 'storedAs' in ownership ? ownership.storedAs : undefined,
     isDeleted: () => 'isDeleted' in ownership && ownership.isDeleted,
     journal() {
