@@ -16,10 +16,12 @@ pub struct Clock {
     /// A target at which all has happened, and what stores that.
     committing: Option<(Duration, Commit)>,
     steps: u32,
+    /// True if only `STEPS_MAX` has stopped it. Otherwise it waits for a commit, a read or a timer of the queues.
+    pub is_interrupted: bool,
 }
 
 impl Clock {
-    /// True while it needs turns.
+    /// True until it has reached its target.
     pub fn is_moving(&self) -> bool {
         self.reached < self.target
     }
@@ -32,7 +34,7 @@ impl Clock {
         let is_there = queues.ahead() >= self.target;
         let may_step = self.is_moving() && self.committing.is_none() && self.steps < STEPS_MAX;
         if !(may_step && queues.step_towards(self.target)) {
-            self.steps = 0;
+            self.is_interrupted = std::mem::take(&mut self.steps) == STEPS_MAX;
             return false;
         }
         self.committing = is_there.then(|| (self.target, Commit::latest(queues)));

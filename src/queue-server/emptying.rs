@@ -58,6 +58,11 @@ impl Emptying {
         is_asked
     }
 
+    /// True while a request waits for its deletions to be stored.
+    pub fn is_storing(&self) -> bool {
+        !self.storing.is_empty()
+    }
+
     /// Answers when the deletions are stored, and no message is on its way into a stream.
     pub fn flush(&mut self, queues: &Queues, topics: &Topics, outputs: &mut VecDeque<Output>) {
         let done = self.storing.extract_if(.., |(_, commit)| commit.is_removed(queues) && topics.is_idle());

@@ -276,6 +276,8 @@ impl Server {
                 self.outputs.push_back(unavailable(call, STANDBY))
             }
             Input::Request(call, request) if progress::is_asked_by(&request) => {
+                // `drained` waits until the acks are stored.
+                self.journal.hurry();
                 let Self { queues, topics, state, started_at, .. } = self;
                 let response = progress::answer(&request.body, queues.as_ref(), topics, state, *started_at);
                 self.outputs.push_back(Output::Response(call, response));
@@ -529,6 +531,9 @@ impl Server {
             }
         }
         report(&mut self.state, self.journal.stall(), self.alarm, &mut self.requests, &mut self.outputs);
+        if self.sockets.take_awaited_removal() || self.clock.is_moving() || self.emptying.is_storing() {
+            self.journal.hurry();
+        }
         self.journal.send(now, &mut self.net, queues);
         self.emptying.flush(queues, &self.topics, &mut self.outputs);
         self.outputs.extend(std::iter::from_fn(|| queues.pop_event()).map(Output::Event));
@@ -591,7 +596,7 @@ impl Server {
             self.queues.as_ref().and_then(|_| self.topics.deadline(self.now)),
             self.sockets.deadline(),
             self.requests.deadline(),
-            (self.queues.is_some() && self.clock.is_moving()).then(|| self.now + Duration::from_millis(1)),
+            self.clock.is_interrupted.then_some(self.now),
         ];
         deadlines.into_iter().fold(self.stop_at, earliest).map(|at| at.max(self.now))
     }

@@ -10,6 +10,7 @@ use tabmq_queues::faults::{Disruption, Faulted};
 use tabmq_queues::{ConnectionId, PortUsers, Queues, SessionId};
 
 use crate::host::{Output, SocketId, WINDOW_BYTES};
+use crate::jobs::Roster;
 use crate::protocol::{Peer, Protocol};
 use crate::speaker::Block;
 
@@ -58,8 +59,10 @@ pub struct Sockets {
     touched: Vec<ConnectionId>,
     /// Those that were told of a block, in that order.
     blocked: VecDeque<ConnectionId>,
-    /// Those of `tabmq/jobs`. Each turn serves them, because they follow commits and counts.
-    jobs: Vec<ConnectionId>,
+    /// Those of `tabmq/jobs`.
+    jobs: Roster,
+    /// True if one of them has asked for a removal since `take_awaited_removal`.
+    awaits_removal: bool,
     /// Those that a fault has cut. Each closes when what its client has done is committed.
     cut: SortedMap<ConnectionId, SocketId>,
     /// Those of them that are to be closed now.
@@ -106,7 +109,6 @@ impl Sockets {
             let evicted = tabmq_queues::Output::Evicted { connection, reason: NOT_SEPARATE.to_owned() };
             protocol.output(evicted, &mut Context { now, broker: &mut self.broker, queues });
         }
-        self.jobs.extend(matches!(protocol, Protocol::Jobs(_)).then_some(connection));
         let socket = Socket {
             id,
             protocol,
@@ -134,8 +136,9 @@ impl Sockets {
 
     fn touch(&mut self, connection: ConnectionId) -> Option<(&mut Socket, &mut Broker)> {
         let socket = self.open.get_mut(&connection)?;
-        if !std::mem::replace(&mut socket.is_touched, true) {
-            self.touched.push(connection);
+        socket.list(connection, &mut self.touched);
+        if matches!(socket.protocol, Protocol::Jobs(_)) {
+            self.jobs.wake(connection);
         }
         Some((socket, &mut self.broker))
     }
@@ -258,25 +261,44 @@ impl Sockets {
         self.broker.serve(queues)
     }
 
-    /// True if the queues may have new outputs.
+    /// Serves the connections of jobs that were touched, that wait, or whose jobs have changed. True if it must be called again,
+    /// after the queues' new outputs.
     pub fn serve_jobs(&mut self, now: Instant, is_blocked: bool, is_full: bool, queues: &mut Queues) -> bool {
-        let (mut all, mut has_worked) = (std::mem::take(&mut self.jobs), false);
+        let mut has_worked = false;
         let mut news = Vec::new();
-        all.retain(|&connection| {
-            let Some((Socket { protocol: Protocol::Jobs(jobs), .. }, _)) = self.touch(connection) else {
-                return false;
-            };
+
+        self.jobs.wake_changed(queues);
+        for connection in self.jobs.take_due() {
+            let Some(socket) = self.open.get_mut(&connection) else { continue };
+            socket.list(connection, &mut self.touched);
+            let Protocol::Jobs(jobs) = &mut socket.protocol else { continue };
+
+            let was_open = jobs.jobs_name().is_some();
             has_worked |= jobs.serve(now, is_blocked, is_full, queues);
             news.extend(jobs.take_notices());
-            true
-        });
-        for connection in all.iter().filter(|_| !news.is_empty()) {
-            if let Some((Socket { protocol: Protocol::Jobs(jobs), .. }, _)) = self.touch(*connection) {
-                news.iter().for_each(|(name, notices)| jobs.tell(name, notices, queues));
+            self.awaits_removal |= std::mem::take(&mut jobs.awaits_removal);
+
+            if let Some(name) = jobs.jobs_name().filter(|_| !was_open) {
+                self.jobs.add(name, connection);
+            }
+            if jobs.is_waiting() {
+                self.jobs.wake(connection);
             }
         }
-        self.jobs = all;
-        has_worked
+
+        for (name, notices) in news {
+            for connection in self.jobs.of(&name) {
+                if let Some((Socket { protocol: Protocol::Jobs(jobs), .. }, _)) = self.touch(connection) {
+                    jobs.tell(&notices, queues);
+                }
+            }
+        }
+        self.jobs.wake_changed(queues) || has_worked
+    }
+
+    /// True if a program has begun to wait for the removal of a job since the last call.
+    pub fn take_awaited_removal(&mut self) -> bool {
+        std::mem::take(&mut self.awaits_removal)
     }
 
     /// Forgets a socket, and takes its connection from the queues.
@@ -284,6 +306,11 @@ impl Sockets {
         let Some(connection) = self.connections.remove(&id) else { return };
         self.waiting.remove(&connection);
         if let (Some(mut socket), Some(queues)) = (self.open.remove(&connection), queues) {
+            if let Protocol::Jobs(jobs) = &socket.protocol
+                && let Some(name) = jobs.jobs_name()
+            {
+                self.jobs.remove(name, connection);
+            }
             socket.protocol.end(&mut Context { now, broker: &mut self.broker, queues });
             queues.disconnect(connection);
             socket.timer.map(|at| self.timers.remove(&(at, connection)));
@@ -368,6 +395,13 @@ impl Sockets {
 }
 
 impl Socket {
+    /// Adds it to `Sockets::touched`, once.
+    fn list(&mut self, connection: ConnectionId, touched: &mut Vec<ConnectionId>) {
+        if !std::mem::replace(&mut self.is_touched, true) {
+            touched.push(connection);
+        }
+    }
+
     /// Deliveries stop at a full window, and go on at half of it.
     fn check_window(&mut self, connection: ConnectionId, queues: &mut Queues) {
         let bound = if self.is_writable { WINDOW_BYTES } else { WINDOW_BYTES / 2 };

@@ -84,6 +84,26 @@ pub struct Host {
     next_number: u64,
 }
 
+/// What only the package asks of a server. It is a trait so that the released `Host` gets no new methods.
+pub trait PackageCalls {
+    /// As `Host::connect`, for a client of `tabmq/jobs`.
+    fn connect_jobs(&mut self, now: Instant) -> SocketId;
+    /// Calls `UnderTest::advance_to` in the next turn of the server that gets new sockets.
+    fn advance_to(&mut self, ahead: Duration);
+}
+
+impl PackageCalls for Host {
+    fn connect_jobs(&mut self, now: Instant) -> SocketId {
+        self.connect_as(now, Peer::speaking("jobs", true).expect("the server speaks it"))
+    }
+
+    fn advance_to(&mut self, ahead: Duration) {
+        if let Some(process) = self.processes.get_mut(&self.target) {
+            process.advance_to(ahead);
+        }
+    }
+}
+
 impl Host {
     /// A host without a server.
     pub fn new(seed: u64) -> Self {

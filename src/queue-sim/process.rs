@@ -2,9 +2,9 @@
 
 use std::convert::Infallible;
 
-use tabmq_base::time::{Instant, Skew, Skewed};
+use tabmq_base::time::{Duration, Instant, Skew, Skewed};
 use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
-use tabmq_queue_server::{Input, Output, Peer, Server, SocketId, State};
+use tabmq_queue_server::{Input, Output, Peer, Server, SocketId, State, UnderTest};
 use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
 
 /// A server as a client: one call has all inputs of a turn, and what is not for a broker is an event. The flag is
@@ -12,11 +12,12 @@ use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
 #[derive(Clone)]
 struct AsClient(Server, bool);
 
-/// `Input::Accepted` can't name a dialect.
+/// `Input` can't name a dialect, or move the clock.
 #[derive(Clone)]
 enum Arrival {
     Input(Input),
     Socket(SocketId, String, Peer),
+    Advance(Duration),
 }
 
 /// The inputs of a turn.
@@ -40,6 +41,7 @@ impl Client for AsClient {
                     match arrival {
                         Arrival::Input(input) => self.0.take(now, input),
                         Arrival::Socket(id, name, peer) => self.0.accept(now, id, name, peer),
+                        Arrival::Advance(ahead) => self.0.advance_to(ahead),
                     }
                 }
             }
@@ -121,6 +123,10 @@ impl Process {
 
     pub(crate) fn accept(&mut self, id: SocketId, name: String, peer: Peer) {
         self.inputs.push(Arrival::Socket(id, name, peer));
+    }
+
+    pub(crate) fn advance_to(&mut self, ahead: Duration) {
+        self.inputs.push(Arrival::Advance(ahead));
     }
 
     /// Keeps what has arrived from a broker for the next turn. Returns false if it is for another client.

@@ -6,6 +6,7 @@ use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, Skew};
 
+use crate::calls::read_ahead::ReadAhead;
 use crate::entry::{Entry, QueueId};
 use crate::faults::Faults;
 use crate::parameter::{Parameter, ParameterKey};
@@ -31,6 +32,7 @@ pub struct Queues {
     pub(crate) skew: Skew,
     /// See `Advancing`.
     pub(crate) ahead: Duration,
+    pub(crate) read_ahead: ReadAhead,
     pub(crate) faults: Faults,
     pub(crate) rng: Rng,
     pub(crate) limits: Limits,
@@ -68,6 +70,7 @@ impl Queues {
             clients_skew: Skew::default(),
             skew: Skew::default(),
             ahead: Duration::ZERO,
+            read_ahead: ReadAhead::default(),
             faults: Faults::default(),
             rng: Rng::new(options.seed),
             limits: Limits::default(),

@@ -5,6 +5,7 @@
 
 mod frame;
 mod pause;
+mod roster;
 mod watch;
 
 use std::collections::VecDeque;
@@ -19,6 +20,7 @@ use tabmq_queues::{
 
 use crate::host::WINDOW_BYTES;
 use frame::{Op, Request, Response};
+pub use roster::Roster;
 use watch::{Notice, Watch};
 
 const FAILURE: &str = "x-job-failure";
@@ -54,6 +56,8 @@ pub struct Connection {
     /// Replies that wait for a commit.
     writes: VecDeque<(Commit, u64, Write)>,
     removals: VecDeque<(Commit, u64, bool)>,
+    /// True from a removal that a program awaits until the caller takes it. Those of `Done` may linger, as acks do.
+    pub awaits_removal: bool,
     watch: Watch,
     told_pause: Option<JobPause>,
     /// For all connections with the same jobs.
@@ -73,7 +77,17 @@ impl Connection {
         self.is_closed |= self.input.len() > INPUT_BYTES_MAX;
     }
 
-    /// Does what is due, at least once in each turn. True if the queues may have new outputs.
+    /// The name of its jobs, once it has opened them.
+    pub fn jobs_name(&self) -> Option<&str> {
+        self.jobs.as_ref().map(|_| self.jobs_name.as_str())
+    }
+
+    /// True while a request or a reply waits for the journal, or for room in the window.
+    pub fn is_waiting(&self) -> bool {
+        self.next.is_some() || !self.writes.is_empty() || !self.removals.is_empty()
+    }
+
+    /// Does what is due. `Roster` says when to call it. True if the queues may have new outputs.
     pub fn serve(&mut self, now: Instant, is_blocked: bool, is_full: bool, queues: &mut Queues) -> bool {
         // If a queue was deleted, the client connects again, which declares it.
         self.is_closed |= self.jobs.as_ref().is_some_and(|jobs| jobs.counts(queues).is_none());
@@ -194,6 +208,7 @@ impl Connection {
             Op::Retry => is_full && !JobQueue::may_move(queues),
             _ => false,
         };
+        self.awaits_removal |= matches!(request.op, Op::Remove | Op::Cancel | Op::Clear | Op::Unused);
         match request.op {
             _ if lacks_room => return Err(ErrorKind::Exhausted.because(FULL)),
             Op::Add => {

@@ -59,8 +59,8 @@ impl Connection {
         (!self.notices.is_empty()).then(|| (self.jobs_name.clone(), std::mem::take(&mut self.notices)))
     }
 
-    pub fn tell(&mut self, name: &str, notices: &[Notice], queues: &mut Queues) {
-        let Some(jobs) = self.jobs.as_ref().filter(|_| name == self.jobs_name) else { return };
+    pub fn tell(&mut self, notices: &[Notice], queues: &mut Queues) {
+        let Some(jobs) = &self.jobs else { return };
         if notices.iter().any(|notice| matches!(notice, Notice::Cancelled)) {
             for delivery in jobs.cancelled(queues) {
                 self.send(&Response::Cancelled { tag: delivery.0 });

@@ -259,6 +259,11 @@ impl Journal {
         open.tail.advance(now, net, &open.partition);
     }
 
+    /// Somebody waits for all that was written so far, so the next `send` lets no tombstone linger.
+    pub fn hurry(&mut self) {
+        self.writer.iter_mut().for_each(Writer::hurry);
+    }
+
     /// Why the journal takes no writes.
     pub fn stall(&self) -> Option<Stall> {
         match &self.phase {

@@ -66,6 +66,8 @@ pub struct Writer {
     open: (BatchBuilder, Vec<usize>),
     /// When `open` is sent; `None` while it is empty.
     open_until: Option<Instant>,
+    /// True from `hurry` until the queues have no more records.
+    is_hurried: bool,
     /// The batches that have sequence numbers, oldest first.
     batches: VecDeque<Batch>,
     /// The leader that has got the batches in flight.
@@ -95,6 +97,7 @@ impl Writer {
             next_sequence: 0,
             open: no_records(),
             open_until: None,
+            is_hurried: false,
             batches: VecDeque::new(),
             term: None,
             backoff: Backoff::default(),
@@ -112,6 +115,11 @@ impl Writer {
     pub fn fence(&mut self, now: Instant, date: Instant, value: &[u8]) {
         self.open.0.push(date.as_timestamp(), Some(FENCE_KEY), Some(value), &[]);
         self.seal(now);
+    }
+
+    /// Lets the records that the queues have now leave without lingering.
+    pub fn hurry(&mut self) {
+        self.is_hurried = true;
     }
 
     /// Takes the records of the queues while there is room. The rest stay there, and grow into larger batches.
@@ -133,7 +141,8 @@ impl Writer {
                 self.open_until =
                     earliest(self.open_until, Some(if lingers { now + TOMBSTONE_LINGER } else { now }));
             }
-            let is_awaited = self.batches.is_empty() && queues.has_waiting_outputs();
+            self.is_hurried &= !self.open.0.is_empty();
+            let is_awaited = self.is_hurried || self.batches.is_empty() && queues.has_waiting_outputs();
             if self.open.0.is_empty() || !is_awaited && self.open_until.is_some_and(|at| at > now) {
                 return;
             }

@@ -22,9 +22,8 @@ impl Advancing for Queues {
     }
 
     fn jump_to(&mut self, ahead: Duration) {
-        let skew = self.skew();
-        self.ahead = ahead;
-        self.set_skew(skew);
+        self.end_read_ahead();
+        self.set_ahead(ahead);
     }
 
     fn step_towards(&mut self, ahead: Duration) -> bool {
@@ -38,20 +37,35 @@ impl Advancing for Queues {
         if next <= self.now || self.is_passing_on() {
             return false;
         }
-        let step = next.since(self.now).min(ahead.saturating_sub(self.ahead));
+
+        let left = ahead.saturating_sub(self.ahead);
+        let step = next.since(self.now).min(left);
+        if left.is_zero() {
+            self.end_read_ahead();
+        } else {
+            let date = self.skew.date(self.now);
+            self.read_ahead(date + step, date + left);
+        }
+
         // These go by the monotonic clock.
         for queue in self.queues.values_mut() {
             queue.used_at = queue.used_at - step;
             queue.selection.rests_until = queue.selection.rests_until - step;
             queue.job_pause.iter_mut().for_each(|pause| pause.shorten(step));
         }
-        self.jump_to(self.ahead + step);
+        self.set_ahead(self.ahead + step);
         self.run();
         true
     }
 }
 
 impl Queues {
+    fn set_ahead(&mut self, ahead: Duration) {
+        let skew = self.skew();
+        self.ahead = ahead;
+        self.set_skew(skew);
+    }
+
     /// True while the server itself has a message on its way to the next queue or stream.
     fn is_passing_on(&self) -> bool {
         !self.agenda.deferred.is_empty()

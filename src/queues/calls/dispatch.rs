@@ -56,6 +56,7 @@ impl Queues {
         let (now, skew) = (self.now, self.skew);
         let Some(mut queue) = self.queues.get_mut(&id) else { return };
         queue.is_dirty = false;
+        self.store.changes.note(id);
         if queue.expires_at() <= now {
             return self.remove_queue(id, None);
         }
@@ -211,6 +212,7 @@ impl Queues {
         };
         let message = entry.message;
         queue.hold(entry);
+        self.store.changes.note(id);
         queue.last_run = queue.last_run.filter(|(last, _)| *last == to).or(Some((to, delivery)));
         self.agenda.delivered_at = self.now;
         self.agenda.dispatched += 1;

@@ -22,6 +22,10 @@ const FORMAT: &str = "jobs-1";
 const FORMAT_WITH_FILES: &str = "jobs-2";
 /// The same, from the first job on whose files are stored in pieces.
 const FORMAT_WITH_PIECES: &str = "jobs-3";
+/// Begins the names of the queue and of the exchange, before the name of the jobs.
+const PREFIX: &str = "jobs.";
+/// The same for the queue of failed jobs.
+const FAILED_PREFIX: &str = "failed-jobs.";
 /// Begins the id of a message that another client has published.
 const UNNAMED: &str = "message-";
 /// A page of jobs ends after this many bytes.
@@ -88,7 +92,8 @@ impl JobQueue {
     /// Opens the session, and declares what is missing.
     pub fn open(queues: &mut Queues, session: SessionId, name: &str) -> Result<Self, Error> {
         let (name, failed): (Name, Name) =
-            (format!("jobs.{name}").into(), format!("failed-jobs.{name}").into());
+            (format!("{PREFIX}{name}").into(), format!("{FAILED_PREFIX}{name}").into());
+        queues.store.changes.is_on = true;
         queues.open_session(session);
         queues.sessions.entry(session).and_modify(|it| it.runs_jobs = true);
         let exchange = queues.scope(session)?.1.exchanges.get(&name);
@@ -115,6 +120,18 @@ impl JobQueue {
         }
         queues.bind(session, &name, binding(&name, FORMAT))?;
         Ok(Self { session, name, failed, consumer: None, index: BTreeMap::new(), unindexed: 0 })
+    }
+
+    /// Calls `changed` with the names of the jobs whose counts, list or pause may have changed since the last call. Returns true if
+    /// a part of any jobs may have been deleted.
+    pub fn take_changes(queues: &mut Queues, changed: &mut dyn FnMut(&str)) -> bool {
+        for id in queues.store.changes.queues.drain(..) {
+            let Some(Queue { name, .. }) = queues.queues.get(&id).map(Box::as_ref) else { continue };
+            if let Some(name) = name.strip_prefix(PREFIX).or_else(|| name.strip_prefix(FAILED_PREFIX)) {
+                changed(name);
+            }
+        }
+        std::mem::take(&mut queues.store.changes.has_deleted_definition)
     }
 
     /// The id of a delivered job.
@@ -249,6 +266,7 @@ impl JobQueue {
         let (queue, session) = (queues.queues.get_mut(&at)?, queues.sessions.get_mut(&self.session)?);
         let entry = queue.take_ready(entry.message)?;
         queue.hold(entry);
+        queues.store.changes.note(at);
         session.held.insert(Held {
             id: delivery,
             queue: at,

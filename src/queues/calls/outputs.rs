@@ -212,6 +212,7 @@ impl Queues {
 
     /// A delivery counts when it leaves, since it may wait long for the journal.
     fn report_delivery(&mut self, session: SessionId, held: &Held, redelivered: bool) {
+        self.store.changes.note(held.queue);
         let of_queue = self.queues.get_mut(&held.queue).map(|queue| {
             queue.meter.counts[Stat::of_delivery(held.consumer.is_some(), held.needs_ack)] += 1;
             &mut queue.counters

@@ -29,6 +29,7 @@ impl Store {
     pub fn undefine(&mut self, key: &[u8]) {
         if let Some((key, (value, _))) = self.definitions.remove_entry(key) {
             self.definition_bytes -= journal_bytes(&key, &value);
+            self.changes.has_deleted_definition = true;
             self.delete_copy(&key);
             self.write_definition(key, None);
         }

@@ -90,6 +90,7 @@ impl Store {
     /// The same for an entry that nothing replaces, even in a group.
     pub fn remove_acked(&mut self, queue: QueueId, entry: &Entry) {
         let id = entry.message;
+        self.changes.note(queue);
         self.amendments.set(queue, id, &[]);
         if entry.is_stored {
             let is_moved = self.journal.is_in_group();

@@ -1,6 +1,7 @@
 //! What is durable: its records, their way into the journal and back, and the part of the journal that is still needed.
 
 mod amendments;
+mod changes;
 mod copies;
 mod definitions;
 mod extent;

@@ -9,6 +9,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 
 use super::amendments::Amendments;
+use super::changes::Changes;
 use super::extent::Extent;
 use super::journal::{Journal, Mark};
 use crate::entry::QueueId;
@@ -90,6 +91,7 @@ pub(super) struct Wanted {
 pub(crate) struct Store {
     pub journal: Journal,
     pub amendments: Amendments,
+    pub changes: Changes,
     pub(super) extent: Extent,
     pub(super) is_disk_full: bool,
     pub(super) contents: IdMap<Content>,
@@ -163,6 +165,10 @@ impl Store {
 
     pub fn cache_bytes(&self) -> usize {
         self.cache_bytes
+    }
+
+    pub fn cache_bytes_max(&self) -> usize {
+        self.cache_bytes_max
     }
 
     /// A message, if it is in memory.

@@ -6,6 +6,7 @@ mod damage;
 mod full_disk;
 mod jms;
 mod jms_bad_input;
+mod jobs;
 mod journal;
 mod migration;
 mod paging_out;
