@@ -107,7 +107,7 @@ fn the_clock_advances_without_a_timer() {
     let mut h = start(64 << 20);
     Jobs::open(&mut h, "mail").add_delayed(&mut h, 500);
 
-    // Its expiry is the last step, and writes only tombstones.
+    // The second call reaches only its expiry, which writes nothing but tombstones.
     let socket = publisher(&mut h);
     let mut expiring = message("", "q", "late");
     expiring.properties.expiration = Some("3000000".into());
@@ -115,6 +115,7 @@ fn the_clock_advances_without_a_timer() {
     assert!(h.confirmed(socket, 1));
 
     let began = h.world.now();
+    advance(&mut h, HOUR / 2);
     advance(&mut h, HOUR);
 
     assert_eq!(h.world.now(), began);
