@@ -6,8 +6,8 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, TopicName};
 use tabmq_controller::{ANONYMOUS, GROUP_VERSION, SHARE_VERSION};
-use tabmq_coordinator::ClientInfo;
 use tabmq_coordinator::transaction::ProducerHosts;
+use tabmq_coordinator::{ClientInfo, keep_existing_offsets};
 use tabmq_effects::{Call, Reply, ReplyToken, Turn};
 use tabmq_protocol::any::AnyFrame;
 use tabmq_protocol::any::AnyRequest::{self, Added, Frozen};
@@ -161,7 +161,7 @@ impl Broker {
         }
     }
 
-    fn serve_group(&mut self, asked: Asked, request: GroupRequest) {
+    fn serve_group(&mut self, asked: Asked, mut request: GroupRequest) {
         let Asked { now, token, version, client } = asked;
         let feature = match request {
             GroupRequest::ConsumerGroupHeartbeat(_) | GroupRequest::ConsumerGroupDescribe(_) => {
@@ -173,6 +173,13 @@ impl Broker {
         if feature.is_some_and(|feature| self.caught_up && self.image.feature(feature) == 0) {
             return self.fx.reply(token, request.refuse(version, ErrorCode::UnsupportedVersion, ""));
         }
+
+        if let GroupRequest::OffsetCommit(commit) = &mut request
+            && self.conn_of(token).is_some_and(|conn| self.connections.is_own_client(conn))
+        {
+            keep_existing_offsets(&self.coordinators.groups, commit);
+        }
+
         let turn = &mut Turn { now, fx: &mut self.fx };
         self.coordinators.groups.handle(turn, token, version, client.unwrap_or_default(), request);
     }

@@ -473,11 +473,14 @@ impl Commits {
         for offset @ (topic, partition, next, metadata) in &offsets {
             let progress = self.progress_at(offset);
             let metadata = metadata.clone().map(StrBytes::from_string).unwrap_or_default();
+            // Null tells tabmq's brokers to keep an offset that the partition's member has committed meanwhile.
+            let is_offer = kind == Kind::Starts
+                && !self.partitions.contains_key(&TopicPartition::new(topic.clone(), *partition));
             let committed = OffsetCommitRequestPartition::default()
                 .with_partition_index(*partition)
                 .with_committed_offset(*next)
                 .with_committed_leader_epoch(progress.map_or(-1, |progress| progress.leader_epoch))
-                .with_committed_metadata(Some(metadata));
+                .with_committed_metadata((!is_offer).then_some(metadata));
             topics.entry(topic.clone()).or_default().push(committed);
         }
 

@@ -41,6 +41,7 @@ mod join;
 pub(crate) mod leave;
 mod matches;
 mod migration;
+pub(crate) mod offered_starts;
 mod offsets;
 pub(crate) mod progress;
 mod rebalance;

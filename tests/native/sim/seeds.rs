@@ -4,5 +4,6 @@
 pub fn fixed() -> Vec<u64> {
     // 547: a quorum node's own write fails although the leader has committed the records.
     // 722696: a member joins again at a coordinator that was replaced, and whose clock stands still.
-    (1..=300).chain([547, 722696]).collect()
+    // 9100772: a member offers the start of a new partition just after another one has committed progress in it.
+    (1..=300).chain([547, 722696, 9100772]).collect()
 }
