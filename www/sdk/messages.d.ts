@@ -43,6 +43,7 @@ export type ToBroker =
   | { type: 'resetCredentials' }
   /** With a port for the response, which is a BrokerProgress. */
   | { type: 'progress'; probes: import('./waits/progress.js').Probe[] }
+  | ({ type: 'nextTurn' } & import('./waits/progress.js').TurnQuestion)
   /** With a port for the response, which is a LogList. */
   | { type: 'listLogs' }
   /** With a port for the response, which comes when the records below `starts` are deleted. */

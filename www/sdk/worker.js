@@ -12,7 +12,7 @@ import init, {
   trimLogs,
   useFaults,
 } from './tabmq.js'
-import { MESSAGES_VERSION, because, countGarbage, otherScript } from './base/index.js'
+import { MESSAGES_VERSION, TurnCounter, because, countGarbage, otherScript } from './base/index.js'
 import {
   FaultSlots,
   PostedFaults,
@@ -36,6 +36,7 @@ const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
 /** @type {PostedFaults | undefined} */ let faults
 /** @type {string[]} */ let sparedClients = []
 let host
+const turns = new TurnCounter()
 
 self.onmessage = async ({ data: message, ports }) => {
   /** @type {import('./messages.js').ToBroker} */ const data = message
@@ -91,8 +92,13 @@ self.onmessage = async ({ data: message, ports }) => {
     case 'resetCredentials':
       ports[0].postMessage(host.resetCredentials())
       break
-    case 'progress':
-      ports[0].postMessage(progressOf(host, data.probes))
+    case 'progress': {
+      const progress = progressOf(host, data.probes, turns.add)
+      ports[0].postMessage(progress && { ...progress, turns: turns.count })
+      break
+    }
+    case 'nextTurn':
+      turns.whenDue(data, () => ports[0].postMessage(null))
       break
     case 'listLogs':
       ports[0].postMessage(listLogs(host))

@@ -83,6 +83,8 @@ struct Inner {
     trimming: PendingTrims,
     timer: Rc<Timer>,
     page: Page,
+    /// See `progress_of`.
+    on_turn: Cell<Option<Function>>,
     metrics_scheduled: Cell<bool>,
     /// True if a client, an event or storage has kept the broker busy in this turn.
     is_active: Cell<bool>,
@@ -137,6 +139,7 @@ impl BrokerHost {
             creations: CreationReport::default(),
             trimming: PendingTrims::default(),
             page: Page::new(post),
+            on_turn: Cell::new(None),
             metrics_scheduled: Cell::new(false),
             is_active: Cell::new(true),
             reports_until: Cell::new(Instant(0)),
@@ -391,6 +394,9 @@ impl Inner {
         self.run_io();
         self.schedule_events();
         self.schedule_metrics(now);
+        if let Some(on_turn) = self.on_turn.take() {
+            let _ = on_turn.call0(&JsValue::NULL);
+        }
         if self.stopping.get() && !self.io.is_running() {
             self.page.flush_events();
             self.page.post_type("stopped");

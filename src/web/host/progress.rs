@@ -1,5 +1,6 @@
 //! The broker's answer to the waits of tests.
 
+use js_sys::Function;
 use serde::Serialize;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
@@ -20,12 +21,21 @@ impl FromJs for Probe {
     }
 }
 
-/// See `www/sdk/waits/progress.d.ts`. Null if the broker has ended.
+/// See `www/sdk/waits/progress.d.ts`. Null if the broker has ended. `on_turn` is called once, at the end of the
+/// broker's next turn, unless this function is called again before.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = progressOf, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = progressOf))]
-pub fn progress_of(host: &BrokerHost, probes: &JsValue) -> Result<JsValue, JsValue> {
+pub fn progress_of(
+    host: &BrokerHost,
+    probes: &JsValue,
+    on_turn: Option<Function>,
+) -> Result<JsValue, JsValue> {
     let probes = Vec::<Probe>::from_js(probes)?;
     let mut progress = None;
+
+    host.inner.on_turn.take();
     host.inner.turn(|broker, now| progress = Some(tabmq_broker::progress(broker, now, &probes)));
+    host.inner.on_turn.set(on_turn);
+
     Ok(progress.serialize(&serde_wasm_bindgen::Serializer::json_compatible())?)
 }

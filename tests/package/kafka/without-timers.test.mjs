@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open } from '../../support/node.mjs'
+import { withoutTimers } from '../../support/timers.mjs'
 
 const topic = 'orders'
 const LIMIT = { timeout: 30_000 }
@@ -12,53 +13,47 @@ async function start(t) {
   const kafka = cluster.kafka({ logLevel: 0 })
   // On a busy machine, creating the coordinators' topic can take longer than a broker lets a request wait.
   await kafka.admin().fetchOffsets({ groupId: 'billing' })
-  return kafka
-}
-
-/**
- * Runs `work` while no new timer fires.
- * @param {import('node:test').TestContext} t
- * @param {() => Promise<void>} work
- */
-async function withoutTimers(t, work) {
-  t.mock.timers.enable({ apis: ['setTimeout'] })
-  t.signal.addEventListener('abort', () => t.mock.timers.reset())
-  await work().finally(() => t.mock.timers.reset())
+  return { cluster, kafka }
 }
 
 /**
  * The payload of a consumer's next such event.
  * @param {import('../../../dist/sdk/node.js').Consumer} consumer
- * @param {'COMMIT_OFFSETS' | 'GROUP_JOIN'} name
+ * @param {'GROUP_JOIN'} name
  * @param {(payload: any) => boolean} [isWanted]
  */
 const next = (consumer, name, isWanted = () => true) =>
   new Promise((resolve) => consumer.on(consumer.events[name], ({ payload }) => isWanted(payload) && resolve(payload)))
 
-test('sends, offsets and the first commit need no timer', LIMIT, async (t) => {
-  const kafka = await start(t)
+test('sends, offsets and drained need no timer', LIMIT, async (t) => {
+  const { cluster, kafka } = await start(t)
 
   await withoutTimers(t, async () => {
+    let handled = 0
     const consumer = kafka.consumer({ groupId: 'billing' })
-    const committed = next(consumer, 'COMMIT_OFFSETS')
     await consumer.subscribe({ topics: [topic] })
-    await consumer.run({ eachMessage: async () => {} })
+    await consumer.run({ eachMessage: async () => void handled++ })
+    await cluster.waitFor({ group: 'billing' })
 
     const producer = kafka.producer()
     const admin = kafka.admin()
-    for (const name of ['bills', topic]) {
-      await producer.send({ topic: name, messages: [{ partition: 0, value: 'two apples' }] })
-      assert.equal((await admin.fetchTopicOffsets(name))[0].high, '1')
+    for (let round = 1; round <= 10; round++) {
+      for (const name of ['bills', topic]) {
+        await producer.send({ topic: name, messages: [{ partition: 0, value: 'two apples' }] })
+        assert.equal((await admin.fetchTopicOffsets(name))[0].high, String(round))
+      }
+
+      await cluster.drained(round % 2 === 0 ? {} : { group: 'billing' })
+      assert.equal(handled, round)
     }
 
-    assert.deepEqual((await committed).topics, [{ topic, partitions: [{ partition: 0, offset: '1' }] }])
     await Promise.all([consumer.disconnect(), producer.disconnect(), admin.disconnect()])
   })
 })
 
 for (const groupProtocol of /** @type {const} */ (['classic', 'consumer'])) {
   test(`${groupProtocol}: a second member gets its partition without a timer`, LIMIT, async (t) => {
-    const kafka = await start(t)
+    const { kafka } = await start(t)
 
     await withoutTimers(t, async () => {
       const members = [1, 2].map(() => kafka.consumer({ groupId: 'billing', groupProtocol }))

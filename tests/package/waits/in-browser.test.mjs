@@ -57,3 +57,34 @@ test("drained waits for the tab's worker of jobs, which connects again after a r
   })
   assert.equal(runs, 2)
 })
+
+test('the consumer of a joined tab commits at once for drained', { timeout: 60_000 }, async (t) => {
+  const site = await startSite(t)
+  const browser = await openChromium(t)
+  const owner = await browser.open(`${site.url}/pages/blank.html`)
+  await owner.evaluate(openInPage)
+  const guest = await browser.open(`${site.url}/pages/blank.html`)
+
+  const outcome = await guest.evaluate(async (url) => {
+    const cluster = await (await import(url)).createCluster({ name: 'album', topics: ['photos:2'] })
+    const producer = cluster.kafka().producer()
+    const consumer = cluster.kafka().consumer({ groupId: 'gallery' })
+    let handled = 0
+    await consumer.subscribe({ topic: 'photos' })
+    await consumer.run({ eachMessage: async () => void handled++ })
+    await cluster.waitFor({ group: 'gallery' })
+    await producer.send({ topic: 'photos', messages: [{ value: 'cat' }] })
+    await cluster.drained()
+
+    // The clocks stand still too, or the commit interval would end with any later event.
+    const stoppedAt = performance.now()
+    performance.now = () => stoppedAt
+    Object.assign(globalThis, { setTimeout: () => 0 })
+    for (let round = 0; round < 10; round++) {
+      await producer.send({ topic: 'photos', messages: [{ value: 'dog' }] })
+      await cluster.drained()
+    }
+    return { role: cluster.role, handled }
+  }, '/sdk/index.js')
+  assert.deepEqual(outcome, { role: 'joined', handled: 11 })
+})

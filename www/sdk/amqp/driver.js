@@ -1,7 +1,7 @@
 // Runs the queue server in its worker: collects inputs, gives all that have arrived together to one turn, and carries
 // out the outputs.
 import { JournalSharing, QueueServer } from '../queues.js'
-import { placeAt, rabbitmqSeriesOf } from '../base/index.js'
+import { TurnCounter, placeAt, rabbitmqSeriesOf } from '../base/index.js'
 import { nextTask } from '../platform/index.js'
 import { BlockLog } from './block-log.js'
 import { BrokerPorts } from './broker-ports.js'
@@ -47,6 +47,9 @@ export class Driver {
   /** Takes the response, by request. @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */
   #requests = new Map()
   #lastRequest = 0
+  #turns = new TurnCounter()
+  /** How many of the inputs are polls of the waits. A turn that has no others is not counted. */
+  #pollCount = 0
   /** Why the server stays `loading`. @type {string | undefined} */ #obstacle
 
   /**
@@ -156,8 +159,14 @@ export class Driver {
    * @param {(response: import('./messages.js').ApiResponse) => void} respond
    */
   #request({ method, path, body, login }, respond) {
+    if (!login && path === 'nextTurn')
+      return this.#turns.whenDue(JSON.parse(body), () => respond({ status: 204, body: '' }))
+
+    const isPoll = !login && path === 'progress'
+    if (isPoll) this.#pollCount++
+
     const id = (this.#lastRequest = (this.#lastRequest + 1) >>> 0)
-    this.#requests.set(id, respond)
+    this.#requests.set(id, isPoll ? (response) => respond({ ...response, turns: this.#turns.count }) : respond)
     const words = login ? [login.user, login.password] : []
     this.#take((server, at) => server.request(at, id, method, path, body, words))
   }
@@ -220,7 +229,9 @@ export class Driver {
     this.#isDue = false
     if (this.#isEnded || this.#isPaused) return
     const inputs = this.#inputs
+    const isCounted = inputs.length > this.#pollCount
     this.#inputs = []
+    this.#pollCount = 0
     try {
       const [before, date, at] = [now(), Date.now(), now()]
       this.#server.setDate(before, date, at)
@@ -228,6 +239,7 @@ export class Driver {
       for (const input of inputs) input(this.#server, at)
       this.#schedule(this.#server.turn(at) ?? Infinity)
       this.#testing.afterTurn()
+      if (isCounted) this.#turns.add()
       for (let text; (text = this.#server.nextWarning());) this.#post({ type: 'warning', text })
       if (!this.#isLoaded && !this.#isEnded) this.#followStart()
       if (this.#isLoaded && this.#owesKeptTopics) {

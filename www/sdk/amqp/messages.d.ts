@@ -18,6 +18,8 @@ export interface ApiRequest {
 export interface ApiResponse {
   status: number
   body: string
+  /** Only in the answer to a poll of the waits: see `Turns` in waits/progress.d.ts. */
+  turns?: number
 }
 
 /**

@@ -91,6 +91,7 @@ export { unproxied } from './proxies.js'
 export { recordTraffic, recordersOf } from './recorders.js'
 export { pointToSalvage } from './salvage-hint.js'
 export { breaks } from './time-slicing.js'
+export { TurnCounter } from './turn-counter.js'
 export { Value } from './value.js'
 export {
   DATABASE_VERSION,

@@ -37,7 +37,7 @@ export class Cluster {
    */
   #settings
   #workers
-  #polls = new BrokerPolls()
+  polls = new BrokerPolls(() => new Map(this.reach().up.map((id) => [id, this.#workers.running(id)])))
   /**
    * Made at the first `empty`.
    * @type {import('../kafka/index.js').Admin | undefined}
@@ -369,12 +369,6 @@ export class Cluster {
     const { storage, folder, memoryBytes } = this.#options
     if (folder || storage !== 'memory') return null
     return memoryBytes ?? Math.floor(defaultMemoryBytes(this.#catalog.brokers.length))
-  }
-
-  /** @param {import('../waits/progress.js').Probe[]} probes */
-  progress(probes) {
-    const workers = this.reach().up.map((id) => this.#workers.running(id))
-    return this.#polls.ask(workers, probes)
   }
 
   /** Returns to the users of the start. */

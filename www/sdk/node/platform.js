@@ -11,6 +11,7 @@ import { onmessage } from './runtime/message-ports.js'
 export { openFolder } from './folder/data-folder.js'
 export { readFolder } from './folder/read-folder.js'
 export { listen } from './ports/listen.js'
+export { readSockets } from './ports/ports-thread.js'
 export { hangUp } from './runtime/message-ports.js'
 export { tcp } from './ports/tcp.js'
 

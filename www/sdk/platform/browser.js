@@ -96,6 +96,9 @@ export function nextTask(work) {
   if (due.push(work) === 1) channel.port2.postMessage(null)
 }
 
+/** Resolves when Node's ports have passed on what their sockets had received. A page has no ports. */
+export async function readSockets() {}
+
 /**
  * Node ends a process that waits for nothing; a page stays open. Keeps Node's process alive until the returned function
  * is called.

@@ -19,6 +19,7 @@ export {
   planRabbitmq,
   prepared,
   readFolder,
+  readSockets,
   serveUi,
   sortConfigs,
   stayAlive,

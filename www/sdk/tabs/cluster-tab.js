@@ -288,7 +288,14 @@ export class ClusterTab {
   get #waits() {
     if (this.#madeWaits) return this.#madeWaits
     const workers = (this.#queueLink.jobWorkers ??= new Map())
-    const waits = new Waits(async (question) => this.#ownership.command('progress', question), this.closed, workers)
+    const waits = new Waits(
+      {
+        progress: async (question) => this.#ownership.command('progress', question),
+        nextTurn: async (turns, pauseMs) => this.#ownership.command('nextTurn', turns, pauseMs),
+      },
+      this.closed,
+      workers,
+    )
     this.#feed.watch(({ type, topic }) => type === 'topicDeleted' && topic === JOURNAL_TOPIC && waits.forgetQueues())
     return (this.#madeWaits = waits)
   }

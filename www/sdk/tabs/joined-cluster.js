@@ -31,6 +31,7 @@ export const COMMANDS = Object.freeze({
   empty: 35000,
   acceptLoss: 35000,
   progress: 10000,
+  nextTurn: 10000,
   holdClients: 10000,
   holdQueues: 10 * 60000,
 })

@@ -1,6 +1,7 @@
 // The parts that only the owner has: the brokers, the links with joined tabs, and the router of the queues.
 import { RELOAD_BOTH, TAB_VERSION } from '../base/index.js'
 import { Cluster } from '../cluster/index.js'
+import { readSockets } from '../platform/index.js'
 import { AbandonedTransactions } from './abandoned-transactions.js'
 import { tabOf } from './client-hosts.js'
 import { Guests } from './joined-tabs.js'
@@ -96,6 +97,7 @@ export class Owning {
       memoryBytes: () => cluster.memoryBytes(),
       holdClients: (tab, isHeld, isUnbounded) => cluster.holdClients(tab, isHeld, isUnbounded),
       progress: (question) => this.progress(question),
+      nextTurn: (turns, pauseMs) => this.nextTurn(turns, pauseMs),
       holdQueues: (tab, mode) => this.router.hold(tab, mode),
     }
     const guests = new Guests({
@@ -117,9 +119,23 @@ export class Owning {
    * @param {import('../waits/progress.js').Question} question
    * @returns {Promise<import('../waits/progress.js').Answer>}
    */
-  async progress({ probes, ...target }) {
-    const [brokers = [], queues] = await Promise.all([this.cluster?.progress(probes), this.router.progress(target)])
+  async progress({ probes, readsSockets, ...target }) {
+    if (readsSockets) await readSockets()
+
+    const [brokers = [], queues] = await Promise.all([this.cluster?.polls.ask(probes), this.router.progress(target)])
     return { brokers, ...(queues && { queues }) }
+  }
+
+  /**
+   * Resolves after the pause, as soon as a broker or the queue server has another count of turns. A worker times the pause, because a
+   * page's timers may be faked or slowed down.
+   * @param {import('../waits/progress.js').Turns | null} turns null to wait only for the pause
+   * @param {number} pauseMs
+   */
+  async nextTurn(turns, pauseMs) {
+    const nextTurns = this.cluster?.polls.nextTurns(turns?.brokers, pauseMs) ?? []
+    if (turns?.queues !== undefined) nextTurns.push(this.router.nextTurn({ count: turns.queues, pauseMs }))
+    await (nextTurns.length > 0 ? Promise.race(nextTurns) : new Promise((resolve) => setTimeout(resolve, pauseMs)))
   }
 
   /** Carries out `reset({ keepDefinitions: true })` for any tab. */

@@ -622,12 +622,13 @@ export class Ownership {
    * Lets the owner carry out one of joined-cluster.js's COMMANDS. Throws if no tab is the owner.
    * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' |
    *   'pause' | 'resume' | 'detach' | 'holdQueues' | 'progress' | 'faults' | 'resetUsers' | 'acceptLoss' | 'hideQueueTopics' |
-   *   'holdClients' | 'memoryBytes' | 'endFaults' | 'noteDeletedTopics' | 'empty'} name
+   *   'holdClients' | 'memoryBytes' | 'endFaults' | 'noteDeletedTopics' | 'empty' | 'nextTurn'} name
    * @param {...any} args
    */
   command(name, ...args) {
     if (this.#owning?.cluster) {
       if (name === 'progress') return this.#owning.progress(args[0])
+      if (name === 'nextTurn') return this.#owning.nextTurn(args[0], args[1])
       if (name === 'empty') return this.#owning.empty()
       if (name === 'holdQueues') return this.#owning.router.hold(args[0], args[1])
       /** @type {(...args: any[]) => any} */

@@ -121,11 +121,28 @@ export class QueueRouter {
 
   /**
    * Asks the server for its progress (src/queue-server/progress.rs). Undefined if no tab has opened the queues.
-   * @param {Omit<import('../waits/progress.js').Question, 'probes'>} target
+   * @param {Pick<import('../waits/progress.js').Question, 'topic' | 'exchange'>} target
    * @returns {Promise<import('../amqp/messages.js').ApiResponse | undefined>}
    */
   async progress(target) {
     if (this.#tabs.size === 0 && !this.#isOpening) return undefined
+    return this.#askForWait('progress', target)
+  }
+
+  /**
+   * Resolves when the server finds the next poll of the waits due.
+   * @param {import('../waits/progress.js').TurnQuestion} question
+   */
+  nextTurn(question) {
+    return this.#askForWait('nextTurn', question)
+  }
+
+  /**
+   * @param {string} path
+   * @param {object} question
+   * @returns {Promise<import('../amqp/messages.js').ApiResponse>}
+   */
+  #askForWait(path, question) {
     const id = ++this.#lastRequestId
     const answer = new Promise((resolve) => this.#ownRequests.set(id, resolve))
     this.#tabs.get(this.#host ?? '')?.({
@@ -133,8 +150,8 @@ export class QueueRouter {
       from: ROUTER,
       id,
       method: 'GET',
-      path: 'progress',
-      body: JSON.stringify(target),
+      path,
+      body: JSON.stringify(question),
     })
     return within(POLL_WAIT_MS, answer, Error)
       .catch(() => ({ status: 503, body: JSON.stringify({ reason: 'the queue server does not answer' }) }))

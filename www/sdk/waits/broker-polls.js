@@ -1,49 +1,83 @@
 // Asks the brokers for their progress. It goes through their workers, so that no fault hits it and no metric counts it.
+import { isFrozen } from '../broker/index.js'
 import { within } from '../platform/index.js'
 
 /** @import { BrokerWorker } from '../cluster/workers.js' */
-/** @import { BrokerProgress, Probe } from './progress.js' */
+/** @import { ToBroker } from '../messages.js' */
+/** @import { BrokerProgress, Probe, Turns } from './progress.js' */
 
-/** A broker that takes longer is left out, in ms. */
-const ANSWER_WAIT_MS = 1000
+/** A broker that owes an answer may have been killed or paused meanwhile. That is checked at this interval, in ms. */
+const CHECK_EVERY_MS = 1000
+/** A running broker is left out after so many checks. A joined tab waits only 10 s for the whole answer. */
+const CHECKS_MAX = 8
 
 export class BrokerPolls {
+  #running
+
   /**
-   * The workers that owe an answer, such as paused ones. They get no further questions.
+   * The workers that were left out, and still owe their answer. They get no further questions.
    * @type {WeakSet<BrokerWorker>}
    */
   #late = new WeakSet()
 
-  /**
-   * @param {BrokerWorker[]} workers
-   * @param {Probe[]} probes
-   */
-  async ask(workers, probes) {
-    const answers = workers.filter((worker) => !this.#late.has(worker)).map((worker) => this.#askOne(worker, probes))
+  /** @param {() => Map<number, BrokerWorker>} running the workers of the running brokers, by id */
+  constructor(running) {
+    this.#running = running
+  }
+
+  /** @param {Probe[]} probes */
+  async ask(probes) {
+    const answers = [...this.#reachable().values()].map((worker) => this.#askOne(worker, probes))
     return (await Promise.all(answers)).filter((progress) => progress !== null)
+  }
+
+  /**
+   * A promise for each broker, which resolves when it finds the next poll due.
+   * @param {Turns['brokers'] | undefined} counts without them, one broker is enough to time the pause
+   * @param {number} pauseMs
+   */
+  nextTurns(counts, pauseMs) {
+    const asked = [...this.#reachable()].slice(0, counts ? undefined : 1)
+    return asked.map(([id, worker]) => call(worker, { type: 'nextTurn', count: counts?.[id], pauseMs }))
+  }
+
+  #reachable() {
+    return new Map([...this.#running()].filter(([, worker]) => !isFrozen(worker) && !this.#late.has(worker)))
   }
 
   /**
    * @param {BrokerWorker} worker
    * @param {Probe[]} probes
-   * @returns {Promise<BrokerProgress | null>}
    */
-  #askOne(worker, probes) {
-    const { port1, port2 } = new MessageChannel()
-    const answer = new Promise((resolve) => {
-      port1.onmessage = ({ data }) => {
-        port1.close()
-        this.#late.delete(worker)
-        resolve(data)
-      }
-    })
+  async #askOne(worker, probes) {
+    const answer = /** @type {Promise<BrokerProgress | null>} */ (call(worker, { type: 'progress', probes }))
+
+    for (let checks = 0; checks < CHECKS_MAX; checks++) {
+      const progress = await within(CHECK_EVERY_MS, answer, Error).catch(() => undefined)
+      if (progress !== undefined) return progress
+      if (![...this.#reachable().values()].includes(worker)) return null
+    }
+
+    this.#late.add(worker)
+    answer.then(() => this.#late.delete(worker))
+    return null
+  }
+}
+
+/**
+ * @param {BrokerWorker} worker
+ * @param {ToBroker} message
+ * @returns {Promise<unknown>}
+ */
+function call(worker, message) {
+  const { port1, port2 } = new MessageChannel()
+  return new Promise((resolve) => {
+    port1.onmessage = ({ data }) => {
+      port1.close()
+      resolve(data)
+    }
     // In Node, a worker that never answers would keep the process alive.
     Object(port1).unref?.()
-    worker.postMessage({ type: 'progress', probes }, [port2])
-
-    return within(ANSWER_WAIT_MS, answer, Error).catch(() => {
-      this.#late.add(worker)
-      return null
-    })
-  }
+    worker.postMessage(message, [port2])
+  })
 }

@@ -38,7 +38,7 @@ function checkNamedGroup(poll, name) {
   } else if (group && (group.members.length > 0 || history.topicsOf(poll, group).length > 0)) {
     checkGroup(poll, group)
   } else {
-    findings.pending.push(group ? `group '${name}' has no consumers` : whyNoGroup(poll))
+    findings.pending.push(group ? `group '${name}' has no consumers` : () => whyNoGroup(poll))
   }
 }
 
@@ -46,7 +46,7 @@ function checkNamedGroup(poll, name) {
 function checkNamedQueues(poll) {
   const { findings, options } = poll
   const queues = namedQueues(poll)
-  if (queues.length === 0) findings.pending.push(whyNoQueues(poll))
+  if (queues.length === 0) findings.pending.push(() => whyNoQueues(poll))
 
   for (const queue of queues) if (!isExcepted(options, queue)) checkQueue(poll, queue)
 }

@@ -17,13 +17,18 @@
  * @property {number} idleMs how long ago the last one was, if a broker knows that
  */
 
+/**
+ * Why a wait goes on. A function makes a costly sentence only when an error shows it.
+ * @typedef {string | (() => string)} Reason
+ */
+
 /** Ends a reason if the group or queue has no consumer now. */
 export const MAY_COME_BACK = ', and its consumers may come back'
 
 export class Findings {
   /**
    * A sentence for each piece of pending work.
-   * @type {string[]}
+   * @type {Reason[]}
    */
   pending = []
 

@@ -11,6 +11,7 @@
  * @typedef {object} Peers
  * @property {Group[]} subscribed the groups with such a member that subscribes to the topic
  * @property {Group[]} owners those of them in which such a member has the partition
+ * @property {boolean} isRebalancing true if one of the subscribed groups is
  * @property {number} changedAt when one of the subscribed groups last changed
  * @property {Reader[]} readers the open connections that have fetched the partition since then
  */
@@ -59,6 +60,9 @@ export class Groups {
    */
   #clientsByPartition = new Map()
 
+  /** @type {Map<string, GroupClient[]>} */
+  #clientsByGroup = new Map()
+
   /** @type {Map<string, number>} */
   #commitSums = new Map()
 
@@ -80,6 +84,7 @@ export class Groups {
     for (const group of this.all) this.#index(group)
 
     this.clients = current.flatMap(({ groupClients }) => groupClients).sort((one, other) => other.usedAt - one.usedAt)
+    for (const client of this.clients) append(this.#clientsByGroup, client.group, client)
     for (const client of this.clients)
       for (const { name, partitions } of client.topics)
         for (const index of partitions) append(this.#clientsByPartition, `${name} ${index} ${client.clientId}`, client)
@@ -119,6 +124,11 @@ export class Groups {
   /** @param {string} name */
   hasMembers(name) {
     return Boolean(this.get(name)?.members.length)
+  }
+
+  /** @param {string} name */
+  clientsOf(name) {
+    return this.#clientsByGroup.get(name) ?? []
   }
 
   /**
@@ -167,7 +177,8 @@ export class Groups {
     const readers = log.readers.filter(
       (reader) => reader.clientId === clientId && reader.isOpen && reader.fetchedAt >= changedAt && isInLog(reader),
     )
-    return { subscribed, owners, changedAt, readers }
+    const isRebalancing = subscribed.some((group) => group.isRebalancing)
+    return { subscribed, owners, isRebalancing, changedAt, readers }
   }
 
   /**
@@ -189,6 +200,17 @@ export class Groups {
 }
 
 /**
+ * The peers have all fetched their partition when as many connections have done so since their last rebalance. Until then, this
+ * returns the words of a reason that stand before the partition's name.
+ * @param {Peers} peers
+ */
+export function notYetFetched({ subscribed, owners, isRebalancing, readers }) {
+  if (readers.length >= owners.length && !isRebalancing) return undefined
+  if (subscribed.length === 1) return 'has not yet fetched'
+  return 'shares its client id with another group, and one of them has not yet fetched'
+}
+
+/**
  * The topics that members subscribe to, or still have.
  * @param {Member[]} members
  */
@@ -202,7 +224,7 @@ export function topicsOf(members) {
  * @param {string} key
  * @param {T} item
  */
-function append(lists, key, item) {
+export function append(lists, key, item) {
   const list = lists.get(key)
   if (list) list.push(item)
   else lists.set(key, [item])

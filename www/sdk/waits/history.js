@@ -4,6 +4,7 @@ import { queueName } from './queues.js'
 
 /** @import { Partition } from './logs.js' */
 /** @import { Group, Member, Queue } from './progress.js' */
+/** @import { Snapshot } from './shared-polls.js' */
 /** @import { Poll } from './waits.js' */
 
 /**
@@ -23,6 +24,9 @@ import { queueName } from './queues.js'
  */
 
 export class History {
+  /** The number of the last poll. */
+  polls = 0
+
   /** @type {Map<string, Sighting & { group: Group, topicIds: Map<string, string | undefined> }>} */
   #groups = new Map()
 
@@ -32,8 +36,10 @@ export class History {
   /** @type {Map<string, Start & { topicId: string }>} */
   #starts = new Map()
 
-  /** @param {Poll} poll */
+  /** @param {Snapshot} snapshot */
   note({ number, logs, groups, server, brokersUptime }) {
+    this.polls = number
+
     for (const group of groups.all) {
       if (group.members.length === 0) continue
       const topicIds = new Map(topicsOf(group.members).map((topic) => [topic, logs.idOf(topic)]))

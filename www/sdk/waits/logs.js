@@ -14,15 +14,18 @@
  * @typedef {object} Search
  * @property {Probe} probe its `from` moves on with the search
  * @property {boolean} hasFoundRecord
- * @property {number} polls
+ * @property {number} beganAt by the brokers' clock
  */
 
-/** Compaction may remove a record that was found, so the search is repeated after so many polls. */
-const POLLS_MAX = 50
+/** Compaction may remove a record that was found, so the search is repeated after so many ms. */
+const REPEAT_MS = 500
 
 export class Logs {
   /** The broker with the newest metadata. Undefined if none knows that its own is current. */
   newest
+
+  /** True if a search has begun or moved on, so the next poll can find out more although nothing happens. */
+  hasNewProbes = false
 
   #topics
   #logs
@@ -35,6 +38,12 @@ export class Logs {
 
   /** @type {Map<string, Search> | undefined} */
   #earlierSearches
+
+  /**
+   * By the partition and the client id.
+   * @type {Map<string, boolean>}
+   */
+  #readsCommitted = new Map()
 
   /**
    * @param {BrokerProgress[]} brokers
@@ -54,6 +63,7 @@ export class Logs {
     for (const [at, search] of last.#openSearches().entries()) {
       const result = current.map((broker) => broker.searchResults[at]).find(Boolean)
       if (!result) continue
+      this.hasNewProbes ||= !result.isRecord && result.offset !== search.probe.from
       search.probe.from = result.offset
       search.hasFoundRecord = result.isRecord
     }
@@ -116,9 +126,11 @@ export class Logs {
     const key = JSON.stringify({ ...probe, epoch: log.epoch })
     let search = this.#searches.get(key)
     if (!search) {
-      search = this.#earlierSearches?.get(key) ?? { probe, hasFoundRecord: false, polls: 0 }
-      search.polls++
-      if (search.polls % POLLS_MAX === 0) search.hasFoundRecord = false
+      const now = this.newest?.date ?? 0
+      const earlier = this.#earlierSearches?.get(key)
+      search = earlier ?? { probe, hasFoundRecord: false, beganAt: now }
+      this.hasNewProbes ||= !earlier
+      if (Math.abs(now - search.beganAt) >= REPEAT_MS) Object.assign(search, { hasFoundRecord: false, beganAt: now })
       this.#searches.set(key, search)
     }
     return Math.max(log.end - search.probe.from, 0)
@@ -131,11 +143,22 @@ export class Logs {
    * @param {string | undefined} clientId
    */
   lagOf(log, position, clientId) {
-    const readers = log.readers.filter((reader) => reader.clientId === clientId)
-    const open = readers.filter(({ isOpen }) => isOpen)
-    const deciding = open.length > 0 ? open : readers
-    return this.lag(log, position, deciding.length > 0 && deciding.every(({ readCommitted }) => readCommitted))
+    const key = `${log.topicId} ${log.partition} ${clientId}`
+    const readCommitted = this.#readsCommitted.get(key) ?? readsCommitted(log, clientId)
+    this.#readsCommitted.set(key, readCommitted)
+    return this.lag(log, position, readCommitted)
   }
+}
+
+/**
+ * @param {Log} log
+ * @param {string | undefined} clientId
+ */
+function readsCommitted(log, clientId) {
+  const readers = log.readers.filter((reader) => reader.clientId === clientId)
+  const open = readers.filter(({ isOpen }) => isOpen)
+  const deciding = open.length > 0 ? open : readers
+  return deciding.length > 0 && deciding.every(({ readCommitted }) => readCommitted)
 }
 
 /** @param {{ topic: string, index: number }} partition */

@@ -1,15 +1,22 @@
 // Checks a Kafka group by its members and its commits.
 import { selectorText } from './findings.js'
-import { topicsOf } from './groups.js'
+import { notYetFetched, topicsOf } from './groups.js'
 import { earlyCommitOf, isLibrdkafka } from './libraries.js'
 import { partitionName } from './logs.js'
+import { oncePer } from './once.js'
 import { isSelected } from './options.js'
 import { PATIENCE_MS } from './patience.js'
+import { unfinishedWithoutCommit } from './starts.js'
 
-/** @import { Peers } from './groups.js' */
+/** @import { Groups, Peers } from './groups.js' */
 /** @import { Partition } from './logs.js' */
 /** @import { Commit, Group, Reader } from './progress.js' */
 /** @import { Poll } from './waits.js' */
+
+/**
+ * Returns undefined if all is well, and otherwise the words that stand between the names of the group and the partition.
+ * @typedef {(poll: Poll, group: Group, partition: Partition) => string | undefined} PartitionCheck
+ */
 
 const LAG_ADVICE =
   "If the handlers have finished, shorten the consumer's commit interval (auto.commit.interval.ms, or commit.interval.ms in " +
@@ -22,7 +29,7 @@ const LAG_ADVICE =
  * @param {number} consumers
  */
 export function checkMembersReady(poll, group, consumers) {
-  const { logs, groups, findings, options } = poll
+  const { logs, findings, options } = poll
   const { name, members } = group
   findings.counters.push(group.dates.changedAt)
 
@@ -34,27 +41,37 @@ export function checkMembersReady(poll, group, consumers) {
   for (const topic of topics)
     if (!logs.idOf(topic)) findings.pending.push(`group '${name}' subscribes to '${topic}', which does not exist`)
 
-  const reasons = reasonsByPartition(poll, group, topics, (partition) => {
-    const owners = groups.ownersOf(group, partition)
-    if (owners.length === 0) return 'has not been assigned'
-
-    if (group.isShare) {
-      const share = partition.log.shares.find((share) => share.group === name)
-      return share?.hasBegun && owners.every(({ id }) => share.members.includes(id)) ? undefined : 'has not yet fetched'
-    }
-
-    const peers = groups.peersOf(partition, owners[0].clientId)
-    const reason = notYetFetched(peers)
-    if (reason || groups.commitOf(name, partition)) return reason
-
-    if (peers.readers.every((reader) => mayHaveOldPosition(reader, group))) doubtStart(poll, group, partition, peers)
-    // This notes the member's start, which would be lost with the partition's leader.
-    else unfinishedWithoutCommit(poll, group, partition)
-    return undefined
-  })
-  findings.pending.push(...reasons)
-
+  findings.pending.push(...reasonsByPartition(poll, group, topics, group.isShare ? whyShareNotReady : whyNotReady))
   checkUnknownTopics(poll, group, () => true)
+}
+
+/** @type {PartitionCheck} */
+function whyNotReady(poll, group, partition) {
+  const { groups } = poll
+  const owner = groups.ownersOf(group, partition).at(0)
+  if (!owner) return 'has not been assigned'
+
+  const peers = groups.peersOf(partition, owner.clientId)
+  const reason = notYetFetched(peers)
+  if (reason || groups.commitOf(group.name, partition)) return reason
+
+  if (peers.readers.every((reader) => mayHaveOldPosition(reader, group))) {
+    doubtStart(poll, group, partition, peers)
+  } else {
+    // This notes the member's start, which would be lost with the partition's leader.
+    unfinishedWithoutCommit(poll, group, partition)
+  }
+  return undefined
+}
+
+/** @type {PartitionCheck} */
+function whyShareNotReady({ groups }, group, partition) {
+  const owners = groups.ownersOf(group, partition)
+  if (owners.length === 0) return 'has not been assigned'
+
+  const share = shareOf(group, partition)
+  const haveAllFetched = share?.hasBegun && owners.every(({ id }) => share.members.includes(id))
+  return haveAllFetched ? undefined : 'has not yet fetched'
 }
 
 /**
@@ -64,38 +81,61 @@ export function checkMembersReady(poll, group, consumers) {
  * @param {string} [remark] ends each reason
  */
 export function checkGroup(poll, group, remark = '') {
-  const { logs, groups, history, findings } = poll
+  const { logs, history, findings } = poll
   findings.counters.push(group.name, group.dates.changedAt)
   if (group.isRebalancing) return void findings.pending.push(`group '${group.name}' is rebalancing`)
 
   const hasRecords = (/** @type {string} */ topic) => logs.partitions([topic]).some(({ log }) => log.end > log.start)
   checkUnknownTopics(poll, group, hasRecords)
 
-  const reasons = reasonsByPartition(poll, group, history.topicsOf(poll, group), (partition) => {
-    const { log } = partition
-    findings.counters.push(log.epoch, log.end)
+  const topics = history.topicsOf(poll, group)
+  for (const { log } of logs.partitions(topics)) findings.counters.push(log.epoch, log.end)
 
-    if (group.isShare) {
-      const share = log.shares.find((share) => share.group === group.name)
-      const lag = logs.lag(log, share?.start ?? 0, share?.readCommitted ?? false)
-      if (lag === 0) return undefined
-      return share ? `has a lag of ${lag} in` : 'has not yet fetched'
-    }
-
-    const owner = groups.ownersOf(group, partition).at(0)
-    const commit = groups.commitOf(group.name, partition)
-    const lag = commit && logs.lagOf(log, commit.offset, owner?.clientId)
-    const reason = commit ? lag && `has a lag of ${lag} in` : unfinishedWithoutCommit(poll, group, partition)
-    if (!owner) return reason || undefined
-
-    const peers = groups.peersOf(partition, owner.clientId)
-    checkLibrary(poll, group.name, peers.readers)
-    if (!reason) checkReplay(poll, group, partition, peers)
-    else if (!notYetFetched(peers)) findings.advice.add(LAG_ADVICE)
-    return reason || undefined
-  })
+  const reasons = reasonsByPartition(poll, group, topics, group.isShare ? whyShareUnfinished : whyUnfinished)
   findings.pending.push(...reasons.map((reason) => reason + remark))
 }
+
+/** @type {PartitionCheck} */
+function whyUnfinished(poll, group, partition) {
+  const { logs, groups, findings } = poll
+  const owner = groups.ownersOf(group, partition).at(0)
+  const commit = groups.commitOf(group.name, partition)
+  const reason = commit
+    ? lagReason(logs.lagOf(partition.log, commit.offset, owner?.clientId))
+    : unfinishedWithoutCommit(poll, group, partition)
+  if (!owner) return reason
+
+  const peers = groups.peersOf(partition, owner.clientId)
+  checkLibrary(poll, group.name, peers.readers)
+  if (!reason) checkReplay(poll, group, partition, peers)
+  else if (!notYetFetched(peers)) findings.advice.add(LAG_ADVICE)
+  return reason
+}
+
+/** @type {PartitionCheck} */
+function whyShareUnfinished({ logs }, group, partition) {
+  const share = shareOf(group, partition)
+  const lag = logs.lag(partition.log, share?.start ?? 0, share?.readCommitted ?? false)
+  return lag > 0 && !share ? 'has not yet fetched' : lagReason(lag)
+}
+
+/** @param {number} lag */
+const lagReason = (lag) => (lag > 0 ? `has a lag of ${lag} in` : undefined)
+
+/**
+ * @param {Group} group
+ * @param {Partition} partition
+ */
+const shareOf = ({ name }, { log }) => log.shares.find(({ group }) => group === name)
+
+/** One for each client id among the readers that have got records with a library that may commit early. */
+const earlyCommitters = oncePer((/** @type {Reader[]} */ readers) => {
+  const found = readers.flatMap((reader) => {
+    const library = reader.lastDelivery && earlyCommitOf(reader)
+    return library ? { clientId: reader.clientId, library } : []
+  })
+  return found.filter(({ clientId }, index) => found.findIndex((other) => other.clientId === clientId) === index)
+})
 
 /**
  * Warns of a library that may commit before its handler has finished.
@@ -104,10 +144,8 @@ export function checkGroup(poll, group, remark = '') {
  * @param {Reader[]} readers
  */
 export function checkLibrary({ findings, options }, group, readers) {
-  for (const reader of readers) {
-    const { clientId } = reader
-    const library = reader.lastDelivery && earlyCommitOf(reader)
-    if (!library || isSelected(options.trust, { group, clientId })) continue
+  for (const { clientId, library } of earlyCommitters(readers)) {
+    if (isSelected(options.trust, { group, clientId })) continue
 
     const message =
       `drained may resolve while client '${clientId}' of group '${group}' is still working: ${library.habit}. ` +
@@ -130,28 +168,19 @@ export function isReplaying({ lastDelivery, isFetching, offset, fetchedAt }, com
  * @param {Poll} poll
  * @param {Group} group
  * @param {string[]} topics
- * @param {(partition: Partition) => string | undefined} check gives the words that stand before the partition's name
+ * @param {PartitionCheck} check
  */
-function reasonsByPartition({ logs }, group, topics, check) {
+function reasonsByPartition(poll, group, topics, check) {
+  const { logs } = poll
   const reasons = []
   for (const topic of topics) {
     for (const index of logs.indexesOf(topic)) {
       const partition = logs.partition(topic, index)
-      const words = partition ? check(partition) : 'waits for a leader of'
+      const words = partition ? check(poll, group, partition) : 'waits for a leader of'
       if (words) reasons.push(`group '${group.name}' ${words} ${partitionName({ topic, index })}`)
     }
   }
   return reasons
-}
-
-/**
- * The peers have all fetched their partition when as many connections have done so since their last rebalance.
- * @param {Peers} peers
- */
-function notYetFetched({ subscribed, owners, readers }) {
-  if (readers.length >= owners.length && !subscribed.some(({ isRebalancing }) => isRebalancing)) return undefined
-  if (subscribed.length === 1) return 'has not yet fetched'
-  return 'shares its client id with another group, and one of them has not yet fetched'
 }
 
 /**
@@ -184,80 +213,21 @@ function doubtStart({ findings }, group, partition, { readers: [{ clientId }] })
   })
 }
 
-/**
- * A group without a commit has finished only if no record follows the offset at which its member has begun.
- * @param {Poll} poll
- * @param {Group} group
- * @param {Partition} partition
- */
-function unfinishedWithoutCommit({ logs, groups, history }, group, partition) {
-  const { log } = partition
-  const owner = groups.ownersOf(group, partition).at(0)
-  const lagFrom = (/** @type {number} */ offset) => logs.lagOf(log, offset, owner?.clientId)
+/** A reader that has gone back before the commits of all peers. */
+const replayingReader = oncePer(
+  /**
+   * @param {Peers} peers
+   * @param {Partition} partition
+   * @param {Groups} groups
+   */
+  ({ owners, readers }, partition, groups) => {
+    // A further reader is no member's, and non-members.js reports it.
+    if (readers.length > owners.length) return undefined
 
-  const known = history.startOf(group, partition, owner)
-  if (lagFrom(known?.offset ?? 0) === 0) return undefined
-  if (!owner) return 'has no consumer for'
-  // A new leader doesn't know which records the old one has sent.
-  if (known && known.leaderEpoch !== log.epoch) return `has no commit and a lag of ${lagFrom(known.offset)} in`
-
-  const peers = groups.peersOf(partition, owner.clientId)
-  const reason = notYetFetched(peers)
-  if (reason) return reason
-
-  // Any of the readers may be this group's. It has finished if each reader with work belongs to a peer that has a commit.
-  const readers = peers.readers.map((reader) => ({ reader, start: startOfConsumer(reader, partition, peers) }))
-  const idleStarts = readers.flatMap(({ start }) => (start !== undefined && lagFrom(start) === 0 ? start : []))
-  const busy = readers.filter(({ start }) => start === undefined || lagFrom(start) > 0)
-  const commits = peers.owners.flatMap((peer) => groups.commitOf(peer.name, partition) ?? [])
-  if (
-    busy.length <= commits.length &&
-    busy.every(({ reader }) => commits.some((commit) => mayBelongTo(commit, reader)))
-  ) {
-    history.noteStart(group, partition, { memberId: owner.id, offset: Math.min(...idleStarts), leaderEpoch: log.epoch })
-    return undefined
-  }
-
-  const start = known?.offset ?? (readers.length === 1 ? readers[0].start : undefined)
-  return `has no commit and a lag of ${start === undefined ? `up to ${lagFrom(0)}` : lagFrom(start)} in`
-}
-
-/**
- * The offset from which a connection reads.
- * @param {Reader} reader
- */
-export const beginOf = (reader) => reader.firstDelivery?.from ?? reader.offset
-
-/**
- * The offset at which a reader's consumer has begun. Undefined if it may have got earlier records, from another leader or on
- * another connection.
- * @param {Reader} reader
- * @param {Partition} partition
- * @param {Peers} peers
- */
-function startOfConsumer(reader, { log }, { subscribed, changedAt }) {
-  // A consumer without a commit begins anew after a rebalance. With a peer, the rebalance and the lookup could be the peer's.
-  const { lastDelivery, lookedUpAt, fetchedAt } = reader
-  const hasBegunAnew = lastDelivery && lastDelivery.at < Math.min(changedAt, lookedUpAt) && lookedUpAt <= fetchedAt
-  if (hasBegunAnew && subscribed.length === 1) return reader.offset
-
-  const mayBeItsPredecessor = (/** @type {Reader} */ other) =>
-    !other.isOpen &&
-    other.clientId === reader.clientId &&
-    other.fetchedAt >= changedAt &&
-    other.fetchedAt <= reader.firstFetchedAt &&
-    beginOf(other) < beginOf(reader)
-  return reader.hasLookedUp && !log.readers.some(mayBeItsPredecessor) ? beginOf(reader) : undefined
-}
-
-/**
- * A group's reader has either begun at the group's commit, or has got records before that commit.
- * @param {Commit} commit
- * @param {Reader} reader
- */
-function mayBelongTo(commit, reader) {
-  return beginOf(reader) === commit.offset || (reader.firstDelivery !== null && reader.firstDelivery.at <= commit.at)
-}
+    const commits = owners.map((peer) => groups.commitOf(peer.name, partition))
+    return readers.find((reader) => commits.every((commit) => commit && isReplaying(reader, commit)))
+  },
+)
 
 /**
  * A replay ends with the next commit. But a consumer need not repeat a commit that it has made before.
@@ -266,11 +236,9 @@ function mayBelongTo(commit, reader) {
  * @param {Partition} partition
  * @param {Peers} peers
  */
-function checkReplay({ groups, findings }, group, partition, { owners, readers }) {
-  const commits = owners.map((peer) => groups.commitOf(peer.name, partition))
-  const reader = readers.find((reader) => commits.every((commit) => commit && isReplaying(reader, commit)))
-  // A further reader is no member's, and non-members.js reports it.
-  if (!reader || readers.length > owners.length) return
+function checkReplay({ groups, findings }, group, partition, peers) {
+  const reader = replayingReader(peers, partition, groups)
+  if (!reader) return
 
   const { clientId } = reader
   const message =

@@ -7,9 +7,10 @@
 import { MAY_COME_BACK, selectorText } from './findings.js'
 import { isRestoreConsumer } from './libraries.js'
 import { partitionName } from './logs.js'
-import { beginOf, checkLibrary, isReplaying } from './members.js'
+import { checkLibrary, isReplaying } from './members.js'
 import { isSelected } from './options.js'
 import { PATIENCE_MS } from './patience.js'
+import { beginOf } from './starts.js'
 
 /** @import { Partition } from './logs.js' */
 /** @import { GroupClient, Reader } from './progress.js' */
@@ -32,7 +33,7 @@ export function countStandalone(poll, group) {
         return partition && countNonMembers(poll, partition, clientId) > 0
       }),
     )
-  const clients = groups.clients.filter((client) => client.group === group && !client.hasJoined)
+  const clients = groups.clientsOf(group).filter((client) => !client.hasJoined)
   return clients.filter((client) => !isSelected(options.except, client) && fetchesAll(client)).length
 }
 
@@ -74,7 +75,7 @@ export function checkStandaloneGroup(poll, group) {
   for (const { reasons } of findings.doubts.values()) findings.pending.push(...reasons)
   findings.doubts.clear()
 
-  const clients = groups.clients.filter((client) => client.group === group && !isSelected(options.except, client))
+  const clients = groups.clientsOf(group).filter((client) => !isSelected(options.except, client))
   const used = clients.flatMap(({ topics }) => topics)
   const committed = groups.get(group)?.commits ?? []
   for (const topic of new Set([...used.map(({ name }) => name), ...committed.map(({ topic }) => topic)])) {

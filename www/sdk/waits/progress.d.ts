@@ -7,6 +7,21 @@ export interface Question {
   topic?: string | undefined
   /** An exchange whose queues are to be marked as `isBound`. */
   exchange?: string | undefined
+  /** The ports first pass on what their sockets have received. */
+  readsSockets?: boolean
+}
+
+/** Numbers that change with each turn of a broker or the queue server, except those that only answer a poll. */
+export interface Turns {
+  /** By id. */
+  brokers: Record<number, number | undefined>
+  queues?: number | undefined
+}
+
+/** Asks a worker to respond after a pause, as soon as its number of turns differs from `count`. */
+export interface TurnQuestion {
+  count: number | undefined
+  pauseMs: number
 }
 
 /** Asks for the first record that a consumer gets from an offset on. */
@@ -28,6 +43,8 @@ export interface Answer {
 
 export interface BrokerProgress {
   id: number
+  /** See `Turns`. */
+  turns?: number
   date: number
   /** The end of its metadata log. Null if its metadata may be outdated. */
   metadataOffset: number | null

@@ -32,7 +32,7 @@ function checkGroupReady(poll, name, consumers) {
 
   if (standalone > 0) findings.pending.push(`group '${name}' has ${standalone} of ${consumers} consumers`)
   else if (group) checkMembersReady(poll, group, consumers)
-  else findings.pending.push(whyNoGroup(poll))
+  else findings.pending.push(() => whyNoGroup(poll))
 }
 
 /**
@@ -42,7 +42,7 @@ function checkGroupReady(poll, name, consumers) {
 function checkQueuesReady(poll, consumers) {
   const { findings, options } = poll
   const queues = namedQueues(poll)
-  if (queues.length === 0) return void findings.pending.push(whyNoQueues(poll))
+  if (queues.length === 0) return void findings.pending.push(() => whyNoQueues(poll))
 
   const ready = queues.flatMap((queue) =>
     queue.consumers.filter(

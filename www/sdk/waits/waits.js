@@ -2,50 +2,56 @@
 //
 // The brokers and the queue server answer at different moments, so one poll can miss a message that moves between them. A wait
 // therefore ends after two polls in a row that find no work, and the same ends of logs and counters of queues. Those only grow, so
-// everything was finished at the same moment between the two polls.
+// everything was finished at the same moment between the two polls. `drained` then also looks out for messages that
+// have yet to reach a broker (`Grace`).
 import { KafkaJSNonRetriableError, KafkaJSTimeout } from '../base/index.js'
 import { withPromptCommits } from '../kafka/index.js'
-import { asking, sleep, within } from '../platform/index.js'
+import { asking, within } from '../platform/index.js'
 import { checkDrained } from './drained.js'
 import { Findings, keyOf } from './findings.js'
-import { Groups } from './groups.js'
 import { History } from './history.js'
-import { Logs } from './logs.js'
 import { drainedOptions, waitForOptions } from './options.js'
+import { Grace, PollBudget } from './pace.js'
 import { Patience } from './patience.js'
 import { checkReady } from './ready.js'
+import { SharedPolls } from './shared-polls.js'
 
 /** @import { BlindSpot } from '../index.js' */
+/** @import { Reason } from './findings.js' */
 /** @import { Options } from './options.js' */
-/** @import { Answer, BrokerProgress, Question, ServerProgress } from './progress.js' */
+/** @import { Pace } from './pace.js' */
+/** @import { Owner, Snapshot } from './shared-polls.js' */
 
 /**
- * All that a check needs: the cluster's state at one poll, and the findings to which it adds.
- * @typedef {object} Poll
- * @property {number} number counts the polls of all waits
+ * @typedef {object} WaitState
  * @property {number} firstOfWait the number of this wait's first poll
  * @property {Options} options
- * @property {Logs} logs
- * @property {Groups} groups
- * @property {BrokerProgress['unknownTopics']} unknownTopics
- * @property {string} brokersUptime changes whenever a broker fails or comes back
- * @property {ServerProgress | undefined} server undefined if the queues are not open, or their server has not answered
- * @property {string | undefined} serverPendingReason why it has not answered
  * @property {History} history
  * @property {Findings} findings
  */
 
 /**
+ * All that a check needs: the cluster's state at one poll, and the findings to which it adds.
+ * @typedef {Snapshot & WaitState} Poll
+ */
+
+/**
+ * What sets `waitFor` and `drained` apart.
+ * @typedef {object} Goal
+ * @property {string} failure begins the message of a timeout
+ * @property {(poll: Poll) => void} check
+ * @property {boolean} hasGrace
+ */
+
+/**
  * What a wait knows so far.
  * @typedef {object} Status
- * @property {string[]} reasons why it goes on
+ * @property {Reason[]} reasons why it goes on
  * @property {string[]} advice
  * @property {BlindSpot[]} [blindSpots] its result if it ended now. Absent while work is pending
  */
 
 const DEFAULT_TIMEOUT_MS = 30_000
-/** The time between two polls, in ms. */
-const PAUSE_MS = 10
 /** The most reasons in an error. */
 const SHOWN_MAX = 10
 /** The most warnings that one cluster prints. */
@@ -55,11 +61,16 @@ const DOUBT_ADVICE =
   "If that consumer has stopped on purpose, or is the test's own, leave it out with the option except."
 
 export class Waits {
-  #ask
+  #owner
   #closed
   #jobWorkers
-  #polls = 0
   #history = new History()
+
+  /**
+   * By the JMS topic or the exchange that their question names.
+   * @type {Map<string, SharedPolls>}
+   */
+  #polls = new Map()
 
   /**
    * See `Patience`.
@@ -74,12 +85,12 @@ export class Waits {
   #warned = new Set()
 
   /**
-   * @param {(question: Question) => Promise<Answer>} ask
+   * @param {Owner} owner
    * @param {AbortSignal} closed
    * @param {Map<object, string>} jobWorkers this tab's job workers, with the names of their queues
    */
-  constructor(ask, closed, jobWorkers) {
-    this.#ask = ask
+  constructor(owner, closed, jobWorkers) {
+    this.#owner = owner
     this.#closed = closed
     this.#jobWorkers = jobWorkers
   }
@@ -87,7 +98,9 @@ export class Waits {
   /** @param {unknown} given */
   waitFor(given) {
     const options = waitForOptions(given)
-    return this.#wait('The consumers were not ready', options, (poll) => checkReady(poll, options.consumers))
+    /** @param {Poll} poll */
+    const check = (poll) => checkReady(poll, options.consumers)
+    return this.#wait({ failure: 'The consumers were not ready', check, hasGrace: false }, options)
   }
 
   /** @param {unknown} given */
@@ -95,7 +108,7 @@ export class Waits {
     const options = drainedOptions(given)
     /** @param {Poll} poll */
     const check = (poll) => checkDrained(poll, [...this.#jobWorkers.values()])
-    return withPromptCommits(() => this.#wait('The work was not finished', options, check))
+    return withPromptCommits(() => this.#wait({ failure: 'The work was not finished', check, hasGrace: true }, options))
   }
 
   /** Call it when a reset has deleted the queues, whose names the next test may use again. */
@@ -109,18 +122,17 @@ export class Waits {
   }
 
   /**
-   * @param {string} failure begins the message of a timeout
+   * @param {Goal} goal
    * @param {Options} options
-   * @param {(poll: Poll) => void} check
    */
-  async #wait(failure, options, check) {
+  async #wait(goal, options) {
     const { timeout = DEFAULT_TIMEOUT_MS, signal, strict } = options
     const ended = new AbortController()
     /** @type {Status} */
     const status = { reasons: ['the cluster has not answered'], advice: [] }
 
-    const polling = () => this.#pollUntilDone(options, check, status, ended.signal)
-    const late = () => new KafkaJSTimeout(`${failure} within ${timeout} ms: ${explain(status)}`)
+    const polling = () => this.#pollUntilDone(goal, options, status, ended.signal)
+    const late = () => new KafkaJSTimeout(`${goal.failure} within ${timeout} ms: ${explain(status)}`)
     try {
       await asking(() => within(timeout, polling(), late), signal)
     } catch (error) {
@@ -143,76 +155,96 @@ export class Waits {
   }
 
   /**
+   * @param {Goal} goal
    * @param {Options} options
-   * @param {(poll: Poll) => void} check
    * @param {Status} status is kept up to date, for the case of a timeout
    * @param {AbortSignal} ended
    */
-  async #pollUntilDone(options, check, status, ended) {
-    const firstOfWait = this.#polls + 1
+  async #pollUntilDone({ check, hasGrace }, options, status, ended) {
+    const history = this.#history
+    const firstOfWait = history.polls + 1
     const patience = new Patience(this.#givenUp, options.timeout)
-    /** @type {Logs | undefined} */
-    let logs
-    let lastState = ''
+    const budget = new PollBudget()
 
-    for (; !ended.aborted; await sleep(PAUSE_MS, ended)) {
-      const poll = await this.#poll(options, firstOfWait, logs).catch((error) => {
-        if (error.message.includes('is nothing that one tab can ask'))
-          throw new KafkaJSNonRetriableError('The tab or process that runs the cluster has an older tabmq: reload it')
-        // A poll fails while another tab takes the cluster over.
-        status.reasons = [error.message]
-        delete status.blindSpots
-      })
-      this.#closed.throwIfAborted()
-      if (!poll || ended.aborted) continue
+    /**
+     * What the last polls have found, if they had no pending work.
+     * @type {{ state: string, grace: Grace } | undefined}
+     */
+    let clean
 
-      logs = poll.logs
+    /** @type {Pace} */
+    let pace = { pauseMs: 0, needsTurn: false }
+
+    for (;;) {
+      const snapshot = await this.#nextSnapshot(options, pace, status, ended)
+      if (ended.aborted) return
+
+      const pauseMs = budget.spend(snapshot)
+      pace = { pauseMs, needsTurn: true }
+      if (!snapshot) continue
+
+      const poll = { ...snapshot, firstOfWait, options, history, findings: new Findings() }
       check(poll)
       const { pending, doubts, blindSpots, advice, counters } = poll.findings
-      const awaited = options.strict ? [...doubts.values()] : patience.stillAwaited(doubts, logs.newest?.date ?? 0)
-
-      const state = JSON.stringify([poll.brokersUptime, poll.server?.startedAt, counters, ...doubts.keys()])
-      const isSettled = pending.length === 0 && state === lastState
-      lastState = pending.length === 0 ? state : ''
+      const now = poll.logs.newest?.date ?? 0
+      const awaited = options.strict ? [...doubts.values()] : patience.stillAwaited(doubts, now)
 
       const reasons = [...pending, ...awaited.flatMap(({ reasons }) => reasons)]
       status.reasons = reasons.length > 0 ? reasons : ['messages are still being sent']
       status.advice = advice.size === 0 && awaited.length > 0 ? [DOUBT_ADVICE] : [...advice]
       delete status.blindSpots
-      if (!isSettled) continue
+      if (pending.length > 0) {
+        clean = undefined
+        continue
+      }
 
+      const state = JSON.stringify([poll.brokersUptime, poll.server?.startedAt, counters, ...doubts.keys()])
+      if (state !== clean?.state) {
+        pace = { pauseMs: clean ? pauseMs : 0, needsTurn: false, isConfirming: hasGrace }
+        clean = { state, grace: new Grace(snapshot) }
+        continue
+      }
+
+      const { grace } = clean
+      grace.note(snapshot)
       status.blindSpots = [...blindSpots.values(), ...[...doubts.values()].map(({ blindSpot }) => blindSpot)]
-      if (awaited.length === 0) return
+      if (awaited.length > 0) continue
+
+      // A quiet cluster says nothing about the handlers of a blind spot, or of a consumer that is left out.
+      const seesAll = status.blindSpots.length === 0 && options.except.length === 0
+      if (!hasGrace || grace.isOver || (seesAll && grace.isQuiet)) return
+      pace = { pauseMs: seesAll ? Math.min(pauseMs, grace.leftMs) : grace.leftMs, needsTurn: false, isConfirming: true }
     }
   }
 
   /**
+   * Undefined if the poll has failed, as it does while another tab takes the cluster over.
    * @param {Options} options
-   * @param {number} firstOfWait
-   * @param {Logs | undefined} lastLogs
-   * @returns {Promise<Poll>}
+   * @param {Pace} pace
+   * @param {Status} status
+   * @param {AbortSignal} ended
    */
-  async #poll(options, firstOfWait, lastLogs) {
-    const { topic, exchange } = options
-    const { brokers, queues } = await this.#ask({ probes: lastLogs?.probes() ?? [], topic, exchange })
+  async #nextSnapshot(options, pace, status, ended) {
+    const next = this.#pollsFor(options).next(pace, ended)
+    const snapshot = await next.catch((error) => {
+      if (error.message.includes('is nothing that one tab can ask'))
+        throw new KafkaJSNonRetriableError('The tab or process that runs the cluster has an older tabmq: reload it')
+      status.reasons = [error.message]
+      delete status.blindSpots
+      return undefined
+    })
 
-    const logs = new Logs(brokers, lastLogs)
-    const body = queues && JSON.parse(queues.body)
-    const poll = {
-      number: ++this.#polls,
-      firstOfWait,
-      options,
-      logs,
-      groups: new Groups(brokers, logs),
-      unknownTopics: brokers.flatMap(({ unknownTopics }) => unknownTopics),
-      brokersUptime: JSON.stringify([logs.newest?.registrations, brokers.map(({ id }) => id).sort()]),
-      server: queues?.status === 200 ? body : undefined,
-      serverPendingReason: queues?.status === 200 ? undefined : body?.reason,
-      history: this.#history,
-      findings: new Findings(),
-    }
-    this.#history.note(poll)
-    return poll
+    this.#closed.throwIfAborted()
+    return snapshot
+  }
+
+  /** @param {Options} options */
+  #pollsFor({ topic, exchange }) {
+    const key = JSON.stringify({ topic, exchange })
+    const cluster = { owner: this.#owner, history: this.#history, closed: this.#closed }
+    const polls = this.#polls.get(key) ?? new SharedPolls(cluster, { topic, exchange }, () => this.#polls.delete(key))
+    this.#polls.set(key, polls)
+    return polls
   }
 
   /** @param {BlindSpot} blindSpot */
@@ -227,5 +259,6 @@ export class Waits {
 /** @param {Status} status */
 function explain({ reasons, advice }) {
   const more = reasons.length > SHOWN_MAX ? [`and ${reasons.length - SHOWN_MAX} more`] : []
-  return [[...reasons.slice(0, SHOWN_MAX), ...more].join('; '), ...advice].join('. ')
+  const shown = reasons.slice(0, SHOWN_MAX).map((reason) => (typeof reason === 'string' ? reason : reason()))
+  return [[...shown, ...more].join('; '), ...advice].join('. ')
 }

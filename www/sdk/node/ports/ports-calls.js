@@ -9,8 +9,13 @@ import { onmessage } from '../runtime/message-ports.js'
  * @typedef {{ id: number, value?: unknown, error?: object, cause?: object }} Answer
  */
 
-/** @param {Calls} calls */
-export function serveCalls(calls) {
+/** Resolves after a whole round of the event loop, in which Node reads each socket that has data. */
+const readSockets = () => new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
+
+/** @param {Calls} ownCalls */
+export function serveCalls(ownCalls) {
+  /** @type {Calls} */
+  const calls = { ...ownCalls, readSockets }
   Object.defineProperty(MessagePort.prototype, 'onmessage', onmessage)
   parentPort?.on('message', async (/** @type {Call} */ { id, name, args, done }) => {
     /** @type {Answer} */ const answer = { id }

@@ -7,6 +7,17 @@ import { portsText } from './ports-embedded.js'
 /** The longest time for which `callNow` blocks its caller, in ms. */
 const BLOCK_MS_MAX = 2000
 
+/**
+ * The queues' bundle has its own copy of this module, so the set is global.
+ * @type {Set<PortsThread<import('./ports-calls.js').Calls>>}
+ */
+const running = (Object(globalThis)[Symbol.for('tabmq.portsThreads')] ??= new Set())
+
+/** Resolves when all threads have passed on what their sockets had received. */
+export async function readSockets() {
+  await Promise.all([...running].map((thread) => thread.call('readSockets')))
+}
+
 /** Like a `net.Server`, it keeps the process alive until `end`. @template {import('./ports-calls.js').Calls} Calls */
 export class PortsThread {
   #thread
@@ -23,6 +34,7 @@ export class PortsThread {
       this.#pending.delete(answer.id)
     })
     this.#thread.on('exit', () => this.end())
+    running.add(this)
   }
 
   /**
@@ -56,6 +68,7 @@ export class PortsThread {
   end() {
     if (this.#isEnded) return
     this.#isEnded = true
+    running.delete(this)
     this.#thread.terminate()
     for (const [id, resolve] of this.#pending) resolve({ id })
     this.#pending.clear()

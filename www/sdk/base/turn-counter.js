@@ -1,0 +1,35 @@
+// Counts the turns of a broker or the queue server in its worker, so that `waitFor` and `drained` poll only when something may have
+// changed (waits/shared-polls.js).
+
+/** What time alone changes, such as a wait's patience, is noticed after this many ms. */
+const IDLE_POLL_MS = 100
+
+export class TurnCounter {
+  count = 0
+
+  /** @type {Set<() => void>} */
+  #listeners = new Set()
+
+  add = () => {
+    this.count++
+    for (const listener of this.#listeners) listener()
+  }
+
+  /**
+   * Calls `respond` when the next poll is due: after the pause, and as soon as the count has changed.
+   * @param {import('../waits/progress.js').TurnQuestion} question
+   * @param {() => void} respond
+   */
+  whenDue({ count, pauseMs }, respond) {
+    if (pauseMs > 0) return void setTimeout(() => this.whenDue({ count, pauseMs: 0 }, respond), pauseMs)
+    if (count !== this.count) return respond()
+
+    const listener = () => {
+      clearTimeout(timer)
+      this.#listeners.delete(listener)
+      respond()
+    }
+    const timer = setTimeout(listener, IDLE_POLL_MS)
+    this.#listeners.add(listener)
+  }
+}

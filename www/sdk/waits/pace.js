@@ -1,0 +1,82 @@
+// Decides when a wait wants its next poll, and when `drained` has seen enough clean ones.
+
+/** @import { Snapshot } from './shared-polls.js' */
+
+/**
+ * @typedef {object} Pace
+ * @property {number} pauseMs the least time until the next poll
+ * @property {boolean} needsTurn true if that poll is of no use until a broker or the queue server has done something
+ * @property {boolean} [isConfirming] true if it may end a `drained`
+ */
+
+/** A wait may poll so many times without a pause. */
+const BURST = 32
+/** In the long run, it may poll once in this many ms. */
+const INTERVAL_MS = 25
+/** The polls that confirm a clean one don't wait for a token. Up to so many of them lengthen the next pause. */
+const DEBT_MAX = 2
+
+/** The time that `drained` gives a message that no broker has seen yet, unless the cluster is quiet, in ms. */
+const GRACE_MS = 10
+/** The cluster is quiet if it has run no turn during so many polls. A worker may answer one before it has read an earlier message. */
+const QUIET_POLLS = 3
+
+/** A token bucket, which keeps a long wait from slowing a busy cluster. Like `Grace`, it follows the brokers' clock. */
+export class PollBudget {
+  #tokens = BURST
+
+  /** @type {number | undefined} */
+  #date
+
+  /**
+   * Pays for a poll, and returns the pause before the next one.
+   * @param {Snapshot | undefined} snapshot
+   */
+  spend(snapshot) {
+    const date = snapshot?.logs.newest?.date
+    const earned = date === undefined || this.#date === undefined ? 0 : Math.abs(date - this.#date) / INTERVAL_MS
+    this.#date = date
+    this.#tokens = Math.max(Math.min(this.#tokens + earned, BURST) - 1, date === undefined ? 0 : -DEBT_MAX)
+    return Math.ceil(Math.max(1 - this.#tokens, 0) * INTERVAL_MS)
+  }
+}
+
+/**
+ * Begins with the first of a row of polls that find the same finished work. A send that nobody has awaited may still be on its way
+ * then, and may need some requests before its message, for example to find a leader.
+ */
+export class Grace {
+  #beganAt
+  #date
+  #turns
+  #quietPolls = 1
+
+  /** True if the last poll has left after the whole time of grace. */
+  isOver = false
+
+  /** @param {Snapshot} snapshot */
+  constructor({ logs, turns }) {
+    this.#beganAt = this.#date = logs.newest?.date
+    this.#turns = JSON.stringify(turns)
+  }
+
+  /** @param {Snapshot} snapshot */
+  note({ logs, turns }) {
+    this.isOver = this.leftMs === 0
+
+    const text = JSON.stringify(turns)
+    this.#quietPolls = turns && text === this.#turns ? this.#quietPolls + 1 : 1
+    this.#turns = text
+    this.#date = logs.newest?.date
+  }
+
+  get isQuiet() {
+    return this.#quietPolls >= QUIET_POLLS
+  }
+
+  /** By the brokers' clock, because a test may fake its own. */
+  get leftMs() {
+    if (this.#date === undefined || this.#beganAt === undefined) return 0
+    return Math.max(GRACE_MS - Math.abs(this.#date - this.#beganAt), 0)
+  }
+}
