@@ -4,7 +4,7 @@
 //   index.js    everything but the wasm; contains the scripts of the workers as strings
 //   inline.js   the same with the wasm, for apps that can't load files at run time
 //   slim.js     index.js, but it loads `migrate` and `salvage` on demand. index.js stays one file, because sites cache it by name
-//   lazy.js     index.js with the wasm of inline.js, which it imports on first use; for Angular
+//   lazy.js     for Angular: imports the wasm of inline.js on first use. Its lazy-main.js is index.js, but loads the waits on demand
 //   worker.js   the worker of a broker; hub.js: the SharedWorker that connects tabs. For pages whose CSP forbids scripts from strings
 //   node.js     the package for Node, and node.cjs for `require`, which Jest uses; contains thread.js, the script of a broker's thread. cli.js: `npx tabmq`
 //   ui.js       serves the page in ui/, for `cluster.ui()`
@@ -182,7 +182,7 @@ async function bundle(name, { format, texts = {}, source = name, node = false, c
     inject: node || format === 'iife' ? [] : [join(sources, 'platform/real-timers.js')],
     plugins: node
       ? [...common, ...(format === 'iife' ? [] : [forTestRunners]), forNode(format)]
-      : [forBrowser, ...common, ...(chunkNames ? [onDemand] : [])],
+      : [forBrowser, ...common, ...(name === 'slim.js' ? [onDemand] : [])],
     // The workers use no URL, but are bundled from folders that have some.
     logOverride: { 'empty-import-meta': 'silent' },
     write: false,
@@ -331,7 +331,13 @@ async function bundleEngine() {
       'file-urls.js': NO_FILES,
     },
   })
-  await writeLazyEntry('index.js', '')
+  await bundle('lazy-main.js', {
+    format: 'esm',
+    source: 'index.js',
+    texts: { ...texts, 'waits-import.js': "export const importWaits = () => import('../waits/index.js')" },
+    chunkNames: `lazy-[name]-${hash}`,
+  })
+  await writeLazyEntry('lazy-main.js', '')
   await bundleShims(out)
   await bundle('model.js', { format: 'esm' })
   await bundle('archive.js', { format: 'esm' })

@@ -20,8 +20,14 @@ export const MODULES = {
 
 /** Merges the crates' copies of generic functions, groups similar ones for gzip, and drops their names. */
 const OPTIMIZE = ['--duplicate-function-elimination', '--reorder-functions-by-name', '--strip-producers']
-/** Saves 1% for half a minute's work, which is worth it for the file that every app downloads. */
-const SHRINK = '-O1'
+/**
+ * Saves 1% for most of a minute's work, which is worth it for the file that every app downloads. The skipped passes make
+ * similar functions differ, so that the file would be larger after gzip.
+ */
+const SHRINK = [
+  '-O2',
+  ...['inlining-optimizing', 'reorder-functions', 'dae-optimizing'].map((pass) => `--skip-pass=${pass}`),
+]
 
 /** @param {string} path */
 const changedAt = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
@@ -58,7 +64,7 @@ export async function buildWasm(module, profile, out) {
     const options = module === 'lab' ? [] : ['--omit-default-module-path']
     await run([tool, '--target=web', ...options, `--out-dir=${bound}`, `--out-name=${name}`, compiled])
     const wasm = join(bound, `${name}_bg.wasm`)
-    const passes = module === 'engine' ? [SHRINK, ...OPTIMIZE] : OPTIMIZE
+    const passes = module === 'engine' ? [...SHRINK, ...OPTIMIZE] : OPTIMIZE
     if (profile === 'release')
       await run(['node', 'node_modules/binaryen/bin/wasm-opt', ...passes, wasm, '--output', wasm])
     await writeFile(join(bound, '.done'), '')

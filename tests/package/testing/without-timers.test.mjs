@@ -1,31 +1,16 @@
 // While nothing fails, `reset` and `advanceTime` wait for events. This thread's timers never fire here, so a wait for one never ends.
 import assert from 'node:assert/strict'
-import { createHook } from 'node:async_hooks'
 import { test } from 'node:test'
 import amqplib from 'amqplib'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { defer, open } from '../../support/node.mjs'
+import { withoutTimers } from '../../support/timers.mjs'
 
 const LIMIT = { timeout: 60_000 }
 const MINUTE = 60_000
 
 /** @param {import('node:test').TestContext} t */
 const start = (t) => open(t, { brokers: 1, profile: 'test', config: {}, topics: ['orders:2'] })
-
-/**
- * Runs `work` while no new timer fires. The package ignores fake timers, so this disarms Node's own.
- * @param {import('node:test').TestContext} t
- * @param {() => Promise<void>} work
- */
-async function withoutTimers(t, work) {
-  const hook = createHook({
-    init(_id, type, _trigger, timer) {
-      if (type === 'Timeout') Object.assign(timer, { _onTimeout() {} })
-    },
-  }).enable()
-  t.signal.addEventListener('abort', () => hook.disable())
-  await work().finally(() => hook.disable())
-}
 
 /**
  * The threads that start from now on.

@@ -4,7 +4,7 @@ import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } fr
 import { defaultMemoryBytes, sortConfigs, within } from '../platform/index.js'
 import { thaw } from '../broker/index.js'
 import { Kafka } from '../kafka/index.js'
-import { BrokerPolls } from '../waits/index.js'
+import { BrokerPolls } from './broker-polls.js'
 import { brokerConfig } from './broker-config.js'
 import { Catalog } from './catalog.js'
 import { watchCatalog } from './catalog-watch.js'

@@ -31,7 +31,7 @@ import { Feed, withMemberPairs } from '../events/index.js'
 import { PortSocket } from '../net/index.js'
 import { BatchReader, Handlers, Kafka, lend, watchRebalances } from '../kafka/index.js'
 import { CURRENT, UnfinishedRestores, exportTopic, importTopic, restore, takeSnapshot } from '../files/index.js'
-import { Waits } from '../waits/index.js'
+import { importWaits } from './waits-import.js'
 import { Upstream } from '../outbox/index.js'
 import {
   Clock,
@@ -129,7 +129,7 @@ export class ClusterTab {
   /** Made at the first `advanceTime`. @type {Clock | null} */ #clock = null
   /** True from a reset until a restore has succeeded. */ #wasReset = false
   /** True until the end of the task in which `reset` has resolved. */ #hasJustReset = false
-  /** Made at the first wait. @type {Waits | undefined} */ #madeWaits
+  /** Made at the first wait. @type {import('../waits/index.js').Waits | undefined} */ #madeWaits
   #lent = 0
   #isStored
   #storageKey
@@ -285,7 +285,8 @@ export class ClusterTab {
     return this.#feed.metrics.read(Date.now())
   }
 
-  get #waits() {
+  async #waits() {
+    const { Waits } = await importWaits()
     if (this.#madeWaits) return this.#madeWaits
     const workers = (this.#queueLink.jobWorkers ??= new Map())
     const waits = new Waits(
@@ -302,12 +303,12 @@ export class ClusterTab {
 
   /** @type {Api['waitFor']} */
   async waitFor(options) {
-    return /** @type {ReturnType<Api['waitFor']>} */ (this.#waits.waitFor(options))
+    return /** @type {ReturnType<Api['waitFor']>} */ ((await this.#waits()).waitFor(options))
   }
 
   /** @type {Api['drained']} */
   async drained(options = {}) {
-    return /** @type {ReturnType<Api['drained']>} */ (this.#waits.drained(options))
+    return /** @type {ReturnType<Api['drained']>} */ ((await this.#waits()).drained(options))
   }
 
   /** Sets the faults of one direction of a link: `{ cut, delayMs, lossRatio }`. @type {Api['setLink']} */

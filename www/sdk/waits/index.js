@@ -2,5 +2,4 @@
 //
 // shared-polls.js polls the brokers and the queue server for their progress (progress.d.ts). ready.js and drained.js check each answer,
 // and put what they find into three lists (findings.js). waits.js then decides whether the wait goes on.
-export { BrokerPolls } from './broker-polls.js'
 export { Waits } from './waits.js'

@@ -1,10 +1,10 @@
-// Asks the brokers for their progress. It goes through their workers, so that no fault hits it and no metric counts it.
+// Asks the brokers for their progress, on behalf of the waits. It goes through their workers, so that no fault hits it and no metric counts it.
 import { isFrozen } from '../broker/index.js'
 import { within } from '../platform/index.js'
 
-/** @import { BrokerWorker } from '../cluster/workers.js' */
+/** @import { BrokerWorker } from './workers.js' */
 /** @import { ToBroker } from '../messages.js' */
-/** @import { BrokerProgress, Probe, Turns } from './progress.js' */
+/** @import { BrokerProgress, Probe, Turns } from '../waits/progress.js' */
 
 /** A broker that owes an answer may have been killed or paused meanwhile. That is checked at this interval, in ms. */
 const CHECK_EVERY_MS = 1000
