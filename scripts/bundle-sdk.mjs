@@ -171,8 +171,8 @@ async function bundle(name, { format, texts = {}, source = name, node = false, c
     external: ['./amqp.chunk.js'],
     // Node prints the line of an error that nobody catches.
     minify: !node,
-    // The other bundles aren't minified, or mostly repeat the sources of these two.
-    sourcemap: process.env.TABMQ_DEBUG_JS === '1' || ['index.js', 'amqp.js'].includes(name),
+    // The other bundles aren't minified, or mostly repeat the sources of these.
+    sourcemap: process.env.TABMQ_DEBUG_JS === '1' || ['index.js', 'lazy-main.js', 'amqp.js'].includes(name),
     format,
     target: 'es2022',
     legalComments: 'none',

@@ -7,7 +7,7 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, TopicName};
 use tabmq_controller::{ANONYMOUS, GROUP_VERSION, SHARE_VERSION};
 use tabmq_coordinator::transaction::ProducerHosts;
-use tabmq_coordinator::{ClientInfo, keep_existing_offsets};
+use tabmq_coordinator::{ClientInfo, drop_late_offers};
 use tabmq_effects::{Call, Reply, ReplyToken, Turn};
 use tabmq_protocol::any::AnyFrame;
 use tabmq_protocol::any::AnyRequest::{self, Added, Frozen};
@@ -177,7 +177,7 @@ impl Broker {
         if let GroupRequest::OffsetCommit(commit) = &mut request
             && self.conn_of(token).is_some_and(|conn| self.connections.is_own_client(conn))
         {
-            keep_existing_offsets(&self.coordinators.groups, commit);
+            drop_late_offers(&self.coordinators.groups, commit);
         }
 
         let turn = &mut Turn { now, fx: &mut self.fx };

@@ -27,7 +27,7 @@ fn fits_schema(text: &str) -> bool {
 }
 
 pub use group::leave::remove_member;
-pub use group::offered_starts::keep_existing_offsets;
+pub use group::offered_starts::drop_late_offers;
 pub use group::progress::{GroupDates, GroupProgress, group_progress};
 pub use group::{ClientInfo, GroupCoordinator, KnownTopic, schema};
 pub use runtime::{Coordinator, Log, OpenTxn, PendingWrite, WriteId, partition_for};

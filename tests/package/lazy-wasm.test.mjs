@@ -14,6 +14,7 @@ const contents = `
   export async function open() {
     const cluster = await createCluster()
     await openJobs(cluster, 'uploads')
+    await cluster.drained()
     await openRegistry(cluster)
     await new Promise((onopen, onerror) => Object.assign(webSocketFactory(cluster)(), { onopen, onerror }))
     return cluster.role + ' ' + (await openQueues(cluster)).state

@@ -528,7 +528,12 @@ impl Commits {
 
         let is_call = matches!(commit.kind, Kind::Call(_));
         match &failure {
-            None if commit.kind == Kind::Starts => {}
+            // The response leaves out the offers that came too late.
+            None if commit.kind == Kind::Starts => {
+                for (topic, partition, ..) in commit.offsets {
+                    self.starts.remove(&TopicPartition::new(topic, partition));
+                }
+            }
             None => {
                 let stored =
                     commit.offsets.into_iter().map(|(topic, partition, next, _)| (topic, partition, next));

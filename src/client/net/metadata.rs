@@ -105,13 +105,9 @@ impl Net {
         !self.missing.is_empty()
     }
 
-    /// Forgets the missing topics that no call waits for. One that the brokers have refused stays, so that the request of the
-    /// next call counts as a repetition.
+    /// Forgets the missing topics that no call waits for.
     pub(crate) fn keep_missing(&mut self, awaited: &SortedSet<TopicName>) {
-        let is_refused = |topic: &TopicName| {
-            self.topics.get(topic).and_then(|known| known.error).is_some_and(|error| !error.is_retriable())
-        };
-        self.missing.retain(|topic| awaited.contains(topic) || is_refused(topic));
+        self.missing.retain(|topic| awaited.contains(topic));
     }
 
     /// No request for metadata creates this topic, until another call needs it.
@@ -136,6 +132,8 @@ impl Net {
     pub(crate) fn forget_refusal(&mut self, topic: &TopicName) {
         if self.topics.get(topic).and_then(|known| known.error).is_some_and(|error| !error.is_retriable()) {
             self.topics.remove(topic);
+            // The next request repeats a question, so it must not count as a first one.
+            self.missing.insert(topic.clone());
         }
     }
 

@@ -10,22 +10,23 @@ use tabmq_protocol::messages::OffsetCommitRequest;
 use super::GroupCoordinator;
 use crate::partition_for;
 
-/// Makes each offer for a partition that has an offset repeat that offset. It is only for requests of tabmq's own clients.
-pub fn keep_existing_offsets(groups: &GroupCoordinator, request: &mut OffsetCommitRequest) {
+/// Removes the offers for partitions that have an offset, also in an open transaction. The response then lacks these
+/// partitions, so this is only for requests of tabmq's own clients.
+pub fn drop_late_offers(groups: &GroupCoordinator, request: &mut OffsetCommitRequest) {
     let group = request.group_id.as_str();
-    let shard = groups.shard(partition_for(group, groups.offsets_partitions()));
-    let Some(offsets) = shard.and_then(|shard| shard.hard.offsets_of(group)) else { return };
+    let Some(shard) = groups.shard(partition_for(group, groups.offsets_partitions())) else { return };
 
     for topic in &mut request.topics {
         let name = groups.shared.name_of(TopicId(topic.topic_id)).unwrap_or_else(|| topic.name.clone());
-        let Some(of_topic) = offsets.get(&TopicName::from(name.as_str())) else { continue };
+        let name = TopicName::from(name.as_str());
+        let committed = shard.hard.offsets_of(group).and_then(|offsets| offsets.get(&name));
+        let has_offset = |index| {
+            committed.is_some_and(|offsets| offsets.contains_key(&index))
+                || shard.hard.is_pending(group, &name, index)
+        };
 
-        for offer in topic.partitions.iter_mut().filter(|partition| partition.committed_metadata.is_none()) {
-            if let Some(existing) = of_topic.get(&PartitionIndex(offer.partition_index)) {
-                offer.committed_offset = existing.offset.0;
-                offer.committed_leader_epoch = existing.leader_epoch.map_or(-1, |epoch| epoch.0);
-                offer.committed_metadata = Some(existing.metadata.clone().into());
-            }
-        }
+        topic.partitions.retain(|partition| {
+            partition.committed_metadata.is_some() || !has_offset(PartitionIndex(partition.partition_index))
+        });
     }
 }

@@ -76,10 +76,9 @@ test('the consumer of a joined tab commits at once for drained', { timeout: 60_0
     await producer.send({ topic: 'photos', messages: [{ value: 'cat' }] })
     await cluster.drained()
 
-    // The clocks stand still too, or the commit interval would end with any later event.
+    // While the clock stands still, the commit interval never ends.
     const stoppedAt = performance.now()
     performance.now = () => stoppedAt
-    Object.assign(globalThis, { setTimeout: () => 0 })
     for (let round = 0; round < 10; round++) {
       await producer.send({ topic: 'photos', messages: [{ value: 'dog' }] })
       await cluster.drained()

@@ -181,3 +181,16 @@ test('a broker that needs over a second for each answer is not taken for absent'
   interceptPolls(t, (pass) => void setTimeout(pass, 1200))
   assert.deepEqual(await cluster.waitFor({ group: 'billing' }), { blindSpots: [] })
 })
+
+// This comes last, because a producer with `linger` changes all later waits of its thread.
+test('drained gives a record time to leave a producer in which it lingers', LIMIT, async (t) => {
+  const cluster = await start(t)
+  await sendTo(cluster.kafka().producer({ linger: 5 }), 'orders', 'apple')
+
+  for (let round = 0; round < 20; round++) {
+    const began = performance.now()
+    await cluster.drained()
+    // A lower bound holds on a busy machine, too.
+    assert.ok(performance.now() - began > 5)
+  }
+})

@@ -1,9 +1,6 @@
 // Counts the turns of a broker or the queue server in its worker, so that `waitFor` and `drained` poll only when something may have
 // changed (waits/shared-polls.js).
 
-/** What time alone changes, such as a wait's patience, is noticed after this many ms. */
-const IDLE_POLL_MS = 100
-
 export class TurnCounter {
   count = 0
 
@@ -20,8 +17,8 @@ export class TurnCounter {
    * @param {import('../waits/progress.js').TurnQuestion} question
    * @param {() => void} respond
    */
-  whenDue({ count, pauseMs }, respond) {
-    if (pauseMs > 0) return void setTimeout(() => this.whenDue({ count, pauseMs: 0 }, respond), pauseMs)
+  whenDue({ count, pauseMs, idleMs }, respond) {
+    if (pauseMs > 0) return void setTimeout(() => this.whenDue({ count, pauseMs: 0, idleMs }, respond), pauseMs)
     if (count !== this.count) return respond()
 
     const listener = () => {
@@ -29,7 +26,7 @@ export class TurnCounter {
       this.#listeners.delete(listener)
       respond()
     }
-    const timer = setTimeout(listener, IDLE_POLL_MS)
+    const timer = setTimeout(listener, idleMs)
     this.#listeners.add(listener)
   }
 }

@@ -4,7 +4,7 @@ import { within } from '../platform/index.js'
 
 /** @import { BrokerWorker } from './workers.js' */
 /** @import { ToBroker } from '../messages.js' */
-/** @import { BrokerProgress, Probe, Turns } from '../waits/progress.js' */
+/** @import { BrokerProgress, Probe, TurnQuestion, Turns } from '../waits/progress.js' */
 
 /** A broker that owes an answer may have been killed or paused meanwhile. That is checked at this interval, in ms. */
 const CHECK_EVERY_MS = 1000
@@ -34,11 +34,11 @@ export class BrokerPolls {
   /**
    * A promise for each broker, which resolves when it finds the next poll due.
    * @param {Turns['brokers'] | undefined} counts without them, one broker is enough to time the pause
-   * @param {number} pauseMs
+   * @param {Omit<TurnQuestion, 'count'>} timing
    */
-  nextTurns(counts, pauseMs) {
+  nextTurns(counts, timing) {
     const asked = [...this.#reachable()].slice(0, counts ? undefined : 1)
-    return asked.map(([id, worker]) => call(worker, { type: 'nextTurn', count: counts?.[id], pauseMs }))
+    return asked.map(([id, worker]) => call(worker, { type: 'nextTurn', count: counts?.[id], ...timing }))
   }
 
   #reachable() {

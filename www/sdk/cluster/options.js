@@ -22,6 +22,11 @@ const isUrl = (value) => value === undefined || typeof value === 'string' || val
 /** @type {Rule<string | URL | undefined>} */ const url = { check: isUrl, want: 'a URL' }
 /** @type {Rule<import('../index.js').ClusterOptions['profile']>} */
 const profile = { check: (v) => [undefined, 'kafka', 'lab', 'test'].includes(v), want: "'kafka', 'lab' or 'test'" }
+/** @type {Rule<'kafka' | 'lab' | undefined>} */
+const storedProfile = {
+  check: (v) => [undefined, 'kafka', 'lab'].includes(v),
+  want: "'lab' or 'kafka' in defaults, because 'test' is not stored",
+}
 /** @type {Rule<Record<string, unknown>>} */
 const config = {
   default: {},
@@ -102,10 +107,7 @@ function warnOfIgnored({ storage, dataDir, tabs, wait, takeOver, workerUrl, hubU
 /** @param {object | undefined} given @returns {import('./settings.js').Asked['defaults']} */
 function checkDefaults(given) {
   if (!given) return undefined
-  const checked = check(given, { profile, config, store: by(flag, true) })
-  if (checked.profile === 'test')
-    throw new TabmqOptionError('defaults.profile', "can't be 'test', which is not stored. Use the option profile")
-
+  const checked = check(given, { profile: storedProfile, config, store: by(flag, true) })
   const { settings } = settle(null, { profile: checked.profile, config: configTexts(checked.config) })
   return { ...settings, store: checked.store }
 }

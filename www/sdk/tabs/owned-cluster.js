@@ -8,6 +8,9 @@ import { Guests } from './joined-tabs.js'
 import { QueueRouter } from './queue-router.js'
 import { Departed } from './stale-members.js'
 
+/** What time alone changes, such as a wait's patience, is noticed after this many ms. */
+const IDLE_POLL_MS = 100
+
 /** @typedef {ConstructorParameters<typeof Cluster>[0]} Parts */
 
 export class Owning {
@@ -133,8 +136,9 @@ export class Owning {
    * @param {number} pauseMs
    */
   async nextTurn(turns, pauseMs) {
-    const nextTurns = this.cluster?.polls.nextTurns(turns?.brokers, pauseMs) ?? []
-    if (turns?.queues !== undefined) nextTurns.push(this.router.nextTurn({ count: turns.queues, pauseMs }))
+    const timing = { pauseMs, idleMs: IDLE_POLL_MS }
+    const nextTurns = this.cluster?.polls.nextTurns(turns?.brokers, timing) ?? []
+    if (turns?.queues !== undefined) nextTurns.push(this.router.nextTurn({ count: turns.queues, ...timing }))
     await (nextTurns.length > 0 ? Promise.race(nextTurns) : new Promise((resolve) => setTimeout(resolve, pauseMs)))
   }
 

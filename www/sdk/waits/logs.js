@@ -27,6 +27,9 @@ export class Logs {
   /** True if a search has begun or moved on, so the next poll can find out more although nothing happens. */
   hasNewProbes = false
 
+  /** True if a client other than tabmq's own is fetching. */
+  hasForeignReaders
+
   #topics
   #logs
 
@@ -57,6 +60,7 @@ export class Logs {
 
     const logs = current.flatMap((broker) => broker.logs)
     this.#logs = new Map(logs.map((log) => [`${log.topicId} ${log.partition} ${log.epoch}`, log]))
+    this.hasForeignReaders = logs.some(({ readers }) => readers.some((one) => one.isOpen && one.software !== 'tabmq'))
 
     if (!last) return
     this.#earlierSearches = last.#searches

@@ -13,7 +13,7 @@
 const BURST = 32
 /** In the long run, it may poll once in this many ms. */
 const INTERVAL_MS = 25
-/** The polls that confirm a clean one don't wait for a token. Up to so many of them lengthen the next pause. */
+/** While the cluster is quiet, the polls that confirm a clean one don't wait for a token. Up to so many of them lengthen the next pause. */
 const DEBT_MAX = 2
 
 /** The time that `drained` gives a message that no broker has seen yet, unless the cluster is quiet, in ms. */
@@ -68,6 +68,11 @@ export class Grace {
     this.#quietPolls = turns && text === this.#turns ? this.#quietPolls + 1 : 1
     this.#turns = text
     this.#date = logs.newest?.date
+  }
+
+  /** True if the cluster has run a turn between the last two polls. */
+  get hasSeenTurn() {
+    return this.#quietPolls === 1
   }
 
   get isQuiet() {

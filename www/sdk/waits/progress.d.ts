@@ -22,6 +22,8 @@ export interface Turns {
 export interface TurnQuestion {
   count: number | undefined
   pauseMs: number
+  /** It responds anyway if the count has stayed the same for so long after the pause. */
+  idleMs: number
 }
 
 /** Asks for the first record that a consumer gets from an offset on. */

@@ -5,7 +5,7 @@
 // everything was finished at the same moment between the two polls. `drained` then also looks out for messages that
 // have yet to reach a broker (`Grace`).
 import { KafkaJSNonRetriableError, KafkaJSTimeout } from '../base/index.js'
-import { withPromptCommits } from '../kafka/index.js'
+import { mayLinger, withPromptCommits } from '../kafka/index.js'
 import { asking, within } from '../platform/index.js'
 import { checkDrained } from './drained.js'
 import { Findings, keyOf } from './findings.js'
@@ -210,10 +210,14 @@ export class Waits {
       status.blindSpots = [...blindSpots.values(), ...[...doubts.values()].map(({ blindSpot }) => blindSpot)]
       if (awaited.length > 0) continue
 
-      // A quiet cluster says nothing about the handlers of a blind spot, or of a consumer that is left out.
-      const seesAll = status.blindSpots.length === 0 && options.except.length === 0
-      if (!hasGrace || grace.isOver || (seesAll && grace.isQuiet)) return
-      pace = { pauseMs: seesAll ? Math.min(pauseMs, grace.leftMs) : grace.leftMs, needsTurn: false, isConfirming: true }
+      // A quiet cluster says nothing about the handlers of a blind spot or of a consumer that is left out, and nothing about
+      // records that linger in a producer. Java's and librdkafka's do that by default.
+      const hasUnseenHandlers = status.blindSpots.length > 0 || options.except.length > 0
+      const trustsQuiet = !hasUnseenHandlers && !mayLinger() && !poll.logs.hasForeignReaders
+      if (!hasGrace || grace.isOver || (trustsQuiet && grace.isQuiet)) return
+
+      const quietPauseMs = grace.hasSeenTurn ? Math.min(pauseMs, grace.leftMs) : 0
+      pace = { pauseMs: trustsQuiet ? quietPauseMs : grace.leftMs, needsTurn: false, isConfirming: true }
     }
   }
 

@@ -251,3 +251,18 @@ fn an_offset_fetch_of_several_groups_has_a_result_for_each() {
     assert_eq!(response.groups[0].topics.len(), 1);
     assert_eq!(response.groups[1].error_code, ErrorCode::NotCoordinator.code());
 }
+
+#[test]
+fn an_offered_start_is_stored_only_for_a_partition_without_an_offset() {
+    let mut h = Harness::new();
+    let ids = h.stable_group(&["a"]);
+    h.call(8, "a", commit_request(&ids[0], 1, "t", &[(0, 5)]));
+
+    let mut offers = commit_request(&ids[0], 1, "t", &[(0, 0), (1, 0)]);
+    for offer in &mut offers.topics[0].partitions {
+        offer.committed_metadata = None;
+    }
+    crate::drop_late_offers(&h.coordinator, &mut offers);
+    assert_eq!(commit_errors(h.call(8, "a", offers)), [(1, 0)]);
+    assert_eq!(fetched(h.call(8, "a", fetch_all(false))), [("t".into(), 0, 5), ("t".into(), 1, 0)]);
+}

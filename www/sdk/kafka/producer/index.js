@@ -2,3 +2,4 @@
 export { Partitioners, partitionOfKey } from './partitioners.js'
 export { Producer } from './producer.js'
 export { READER_OF } from './transaction.js'
+export { mayLinger } from './linger.js'

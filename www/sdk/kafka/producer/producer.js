@@ -17,6 +17,7 @@ import {
 } from '../../base/index.js'
 import { asking, within } from '../../platform/index.js'
 import { ClientEvents, Lease, NETWORK_OPTIONS, eventNames } from '../common/index.js'
+import { noteLinger } from './linger.js'
 import { Partitioners, chooserOf, takesTurns } from './partitioners.js'
 import { Sends } from './sends.js'
 import { Transaction, explain } from './transaction.js'
@@ -125,6 +126,7 @@ export class Producer {
   /** The options of the Rust producer. @param {string} [transactionalId] */
   #config(transactionalId) {
     const { createPartitioner, linger, batchSize, bufferMemory, deliveryTimeout } = this.#options
+    noteLinger(linger)
     const { idempotent, transactionTimeout, allowAutoTopicCreation } = this.#options
     return {
       idempotent: idempotent || transactionalId !== undefined,

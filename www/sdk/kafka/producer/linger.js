@@ -1,0 +1,11 @@
+// A record that lingers in a producer is on its way, although no broker can know of it. `drained` has to give it time.
+
+let hasLinger = false
+
+/** @param {number} lingerMs of a new producer */
+export function noteLinger(lingerMs) {
+  hasLinger ||= lingerMs > 0
+}
+
+/** True if a producer of this thread was made with the option `linger`. */
+export const mayLinger = () => hasLinger
