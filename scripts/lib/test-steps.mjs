@@ -80,7 +80,7 @@ export const STEPS = {
   async clippy() {
     await rustLinters()
     await cargo('clippy --quiet --workspace --all-targets -- -D warnings')
-    // src/web and tests/web exist on wasm32 only.
+    // src/hosts/web and tests/web exist on wasm32 only.
     await cargo(`clippy --quiet --target ${WASM} --lib --test web --examples -- -D warnings`)
   },
   /** Lints of the JavaScript and the scripts. */

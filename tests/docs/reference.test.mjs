@@ -93,7 +93,7 @@ test('Rust, JavaScript and the page of formats have the same versions', () => {
   const row = (name) => [FORMATS, new RegExp(`^\\| ${name} \\| (?:[^|]*; )?(\\d+)[^|;]* \\|`, 'm')]
   for (const places of [
     [
-      ['src/web/indexed_db/migrations.rs', /const STEPS: \[Step; (\d+)]/],
+      ['src/hosts/web/indexed_db/migrations.rs', /const STEPS: \[Step; (\d+)]/],
       ['www/sdk/base/versions.js', constant('DATABASE_VERSION')],
       [FORMATS, /^\| \*\*(\d+)\*\* \|/m],
       [FORMATS, /\*\* \| database version (\d+)/],
@@ -113,7 +113,7 @@ test('Rust, JavaScript and the page of formats have the same versions', () => {
       row('a script of the Lab'),
     ],
     [
-      ['src/queue-server/jobs/frame.rs', constant('VERSION')],
+      ['src/queues/server/jobs/frame.rs', constant('VERSION')],
       ['www/sdk/base/versions.js', constant('JOBS_VERSION')],
     ],
   ]) {

@@ -81,10 +81,10 @@ const INTERNAL = `DUPLICATE_BROKER_REGISTRATION DUPLICATE_SEQUENCE_NUMBER FENCED
 
 test("each of Kafka's errors that an action can meet has a text", async () => {
   const wireName = (/** @type {string} */ name) => name.replace(/\B[A-Z]/g, '_$&').toUpperCase()
-  const table = await readFile(fromRoot('src/protocol/error.rs'), 'utf8')
+  const table = await readFile(fromRoot('src/kafka/protocol/error.rs'), 'utf8')
   const all = [...table.matchAll(/^ {4}-?\d+ (\w+)/gm)].map(([, name]) => wireName(name))
   const source = await sourceOf(
-    ...'broker controller coordinator replica share client'.split(' ').map((n) => `src/${n}`),
+    ...'broker controller coordinator replica share client'.split(' ').map((n) => `src/kafka/${n}`),
   )
   const given = new Set([...source.matchAll(/ErrorCode::(\w+)/g)].map(([, name]) => wireName(name)))
   assert.deepEqual(all.filter((name) => given.has(name) && !textOf(name)).sort(), INTERNAL.toSorted())

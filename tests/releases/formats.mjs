@@ -39,7 +39,7 @@ class Reader {
   }
 }
 
-/** src/log/segment.rs and producer_state.rs */
+/** src/kafka/log/segment.rs and producer_state.rs */
 function segmentRow(bytes) {
   const row = new Reader(bytes)
   const version = row.int(1)
@@ -60,7 +60,7 @@ function segmentRow(bytes) {
     : `segment row ${version}, with other fields`
 }
 
-/** The batches of a chunk (src/log/seal.rs), or of a metadata snapshot. */
+/** The batches of a chunk (src/kafka/log/seal.rs), or of a metadata snapshot. */
 function batchesOf(bytes, isSealed) {
   const end = isSealed ? bytes.length - 8 - 4 * bytes.readUInt32BE(bytes.length - 8) : bytes.length
   const batches = []
@@ -105,7 +105,7 @@ function chunksOf(rows) {
   return chunks
 }
 
-/** The chunks in a row, which may be a bundle (src/storage/bundle.rs). */
+/** The chunks in a row, which may be a bundle (src/kafka/storage/bundle.rs). */
 function unbundled([log, bytes]) {
   if (bytes.toString('latin1', 0, 4) !== '\xffBDL') return [[log, bytes]]
   const bundle = new Reader(bytes.subarray(4))
@@ -114,7 +114,7 @@ function unbundled([log, bytes]) {
   return sizes.map((size) => [log, bundle.take(size)])
 }
 
-/** What an entry of the journal puts (src/storage/journal/entry.rs), as `[log, bytes]`. */
+/** What an entry of the journal puts (src/kafka/storage/journal/entry.rs), as `[log, bytes]`. */
 function entryOf(bytes) {
   const contents = new Reader(bytes)
   const list = new Reader(contents.take(4 + contents.int(4)).subarray(4))

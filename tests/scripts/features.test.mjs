@@ -33,6 +33,6 @@ test("the wasm tests enable the same features as the engine's build", () => {
   assert.deepEqual(
     differing.map((line) => line.split(' ')[0]).sort(),
     EXCEPTIONS,
-    `Enable the tests' features for the engine too, as src/protocol/Cargo.toml does:\n${differing.join('\n')}`,
+    `Enable the tests' features for the engine too, as src/kafka/protocol/Cargo.toml does:\n${differing.join('\n')}`,
   )
 })

@@ -98,7 +98,7 @@ export type FromBroker =
   | { type: 'autoCreating'; report: string[] }
   | { type: 'events'; events: any[]; memoryBytes: number }
 
-/** The partitions that clients write, as one broker knows them: see src/broker/trimming.rs. */
+/** The partitions that clients write, as one broker knows them: see src/kafka/broker/trimming.rs. */
 export interface LogList {
   /** How far the broker has replayed the metadata log. Null while it can't vouch for its metadata. */
   replayed: number | null
@@ -127,7 +127,7 @@ export interface LogStart {
   offset: number
 }
 
-/** The names of the dynamic configs and the entities with quotas: see src/web/host/config_report.rs. */
+/** The names of the dynamic configs and the entities with quotas: see src/hosts/web/host/config_report.rs. */
 export interface ConfigReport {
   configs: [resourceType: number, name: string][]
   quotas: [entityType: string, name: string | null][]

@@ -4,7 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// What only `web/` and `api/` may use, and the replacement for all other code.
+/// The folders of `src/` that hold several crates.
+const GROUPS: &[&str] = &["hosts", "kafka", "queues", "sim"];
+
+/// What only `hosts/` and `api/` may use, and the replacement for all other code.
 const BANNED: &[(&str, &str)] = &[
     ("Instant::now", "a `time::Instant` passed in"),
     ("std::time::Instant", "`time::Instant`"),
@@ -16,18 +19,18 @@ const BANNED: &[(&str, &str)] = &[
     ("Uuid::new_v4", "`rng::Rng::uuid`"),
     ("HashMap", "`SortedMap` or `BTreeMap`, which have an order"),
     ("HashSet", "`SortedSet`, which has an order"),
-    ("js_sys", "an input from `web/`"),
-    ("web_sys", "an input from `web/`"),
-    ("wasm_bindgen", "an input from `web/`"),
+    ("js_sys", "an input from the host"),
+    ("web_sys", "an input from the host"),
+    ("wasm_bindgen", "an input from the host"),
 ];
 
 /// Existing circles of imports between the files and folders of a folder. When you have removed one, delete it here.
 const CIRCLES: &[(&str, &[&str])] = &[
     ("base/config", &["brokers", "topics"]),
-    ("controller", &["quotas", "record", "topics"]),
-    ("log", &["cleaner", "config", "partition_log", "truncation"]),
-    ("protocol", &["api", "wire"]),
-    ("sim", &["fault", "invariants", "run", "workload"]),
+    ("kafka/controller", &["quotas", "record", "topics"]),
+    ("kafka/log", &["cleaner", "config", "partition_log", "truncation"]),
+    ("kafka/protocol", &["api", "wire"]),
+    ("sim/kafka", &["fault", "invariants", "run", "workload"]),
 ];
 
 fn sources(dir: &Path, found: &mut Vec<PathBuf>) {
@@ -41,7 +44,7 @@ fn sources(dir: &Path, found: &mut Vec<PathBuf>) {
     }
 }
 
-/// Each line of code, with its position (`src/log/io.rs:7`) and its layer. Leaves out comments and tests.
+/// Each line of code, with its position (`src/kafka/log/io.rs:7`) and its layer. Leaves out comments and tests.
 fn code() -> Vec<(String, String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let mut files = Vec::new();
@@ -73,14 +76,20 @@ fn code() -> Vec<(String, String, String)> {
     code
 }
 
-/// The code of each module by its path: `["log", "io"]` is `src/log/io.rs`, `["log"]` is `src/log/lib.rs`.
+/// The code of each module by its path: `["kafka/log", "io"]` is `src/kafka/log/io.rs`, and `["kafka/log"]` is its `lib.rs`.
 fn modules() -> BTreeMap<Vec<String>, String> {
     let mut modules: BTreeMap<Vec<String>, String> = BTreeMap::new();
     for (place, _, line) in code() {
         let file = place.split(':').next().unwrap_or_default();
         let path = file.trim_start_matches("src/").trim_end_matches(".rs");
         let path = path.trim_end_matches("/mod").trim_end_matches("/lib");
-        let text = modules.entry(path.split('/').map(str::to_owned).collect()).or_default();
+        let mut parts: Vec<String> = path.split('/').map(str::to_owned).collect();
+        if GROUPS.contains(&parts[0].as_str()) {
+            let group = parts.remove(0);
+            parts[0] = format!("{group}/{}", parts[0]);
+        }
+
+        let text = modules.entry(parts).or_default();
         text.push_str(&line);
         text.push('\n');
     }
@@ -213,7 +222,7 @@ fn a_circle_of_files_is_found_however_its_imports_are_written() {
 fn the_core_touches_no_clock_no_global_randomness_and_no_order_of_a_hash_map() {
     let mut wrong = Vec::new();
     for (place, layer, line) in code() {
-        if layer.ends_with("web") || layer == "api" {
+        if layer == "hosts" || layer == "api" {
             continue;
         }
         for (banned, instead) in BANNED {

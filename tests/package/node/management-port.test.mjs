@@ -1,4 +1,4 @@
-// `cluster.listen({ managementPort })`: HTTP around the management API, whose endpoints src/management tests.
+// `cluster.listen({ managementPort })`: HTTP around the management API, whose endpoints src/queues/management tests.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { request } from 'node:http'

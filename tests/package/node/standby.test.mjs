@@ -1,5 +1,5 @@
 // Standby queue servers, and starts that fail beside a running server. The group's timing is tested in virtual time, in
-// src/queue-sim/tests/server/standby.rs.
+// src/sim/queues/tests/server/standby.rs.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,7 +1,7 @@
 // Finds internals that `tabmq::` reaches although no release has them. rustdoc would take minutes, so this reads the lines
 // that rustfmt has laid out, and misses names that macros compose.
 import { readFileSync, readdirSync } from 'node:fs'
-import { join, sep } from 'node:path'
+import { dirname, join, sep } from 'node:path'
 import { readChecks } from './api-file.mjs'
 
 const EXPORT = /pub mod (\w+) \{|pub use tabmq_(\w+)((?:::\w+)*)::\{?([^;}]+)\}?;|\}|\bpub .*/g
@@ -44,13 +44,18 @@ export function additions(source) {
     )
   }
   // src/api is the documented API, which may grow.
-  const files = readdirSync(source, { recursive: true, encoding: 'utf8' })
-    .map((file) => file.replaceAll(sep, '/'))
+  const paths = readdirSync(source, { recursive: true, encoding: 'utf8' }).map((path) => path.replaceAll(sep, '/'))
+  const folders = paths.filter((path) => path.endsWith('/Cargo.toml')).map((path) => dirname(path))
+  const files = paths
     .filter((file) => file.endsWith('.rs') && !/^api\/|\btests\b/.test(file))
     .map((file) => {
       const text = readFileSync(join(source, file), 'utf8')
       const code = text.replace(/^( *)#\[cfg\((?:test|feature.*)\)\]\n(?:.*;$|[^]*?^\1\})/gm, '')
-      return { file, crate: file.split('/')[0], code }
+      const folder = folders.find((one) => file.startsWith(`${one}/`))
+      if (!folder) return { path: file, file, crate: file, code }
+
+      const [, crate] = readFileSync(join(source, folder, 'Cargo.toml'), 'utf8').match(/^name = "tabmq-(.+)"/m) ?? []
+      return { path: file, file: crate + file.slice(folder.length), crate, code }
     })
   const exported = exportsOf(readFileSync(join(source, 'internals.rs'), 'utf8'))
   // Some modules are exported whole.
@@ -66,7 +71,7 @@ export function additions(source) {
   const definitions = files.flatMap(({ file, crate, code }) =>
     [...code.matchAll(DEFINITION)].map(([, isPublic, name]) => ({ file, crate, name, isPublic })),
   )
-  for (const { file, crate, code } of files) {
+  for (const { path, file, crate, code } of files) {
     for (const [, , kind, type, body] of code.matchAll(BLOCK)) {
       // Many types share a name. A block belongs to the one whose file has the longest common prefix with its own.
       const namesakes = definitions.filter(({ name }) => name === type)
@@ -80,7 +85,7 @@ export function additions(source) {
         .filter((path) => checks.has(path) && textOf(path).includes('struct Me') === (kind === 'pub trait'))
       for (const [, name] of body.matchAll(kind === 'pub trait' ? TRAIT_MEMBER : MEMBER))
         if (owners.length && !owners.some((owner) => isReleased(`${owner}::${name}`)))
-          found.push(`${type}::${name} in src/${file}`)
+          found.push(`${type}::${name} in src/${path}`)
     }
   }
   return found

@@ -1,5 +1,5 @@
 // Asks RE2/J, with which Kafka reads patterns, for the verdicts in verdicts.txt and for the classes in
-// src/coordinator/pattern/unicode.txt. In the repository's root:
+// src/kafka/coordinator/pattern/unicode.txt. In the repository's root:
 //
 //     mvn dependency:copy -Dartifact=com.google.re2j:re2j:1.8 -DoutputDirectory=target
 //     java -cp target/re2j-1.8.jar tests/vectors/patterns/Generate.java 3000
@@ -37,7 +37,7 @@ public class Generate {
     static final Random RANDOM = new Random(1);
 
     public static void main(String[] arguments) throws Exception {
-        Files.writeString(Path.of("src/coordinator/pattern/unicode.txt"), classes() + folds());
+        Files.writeString(Path.of("src/kafka/coordinator/pattern/unicode.txt"), classes() + folds());
         var patterns = new LinkedHashSet<>(List.of(CHOSEN));
         while (patterns.size() < Integer.parseInt(arguments[0])) {
             var pattern = new StringBuilder(expression(2));

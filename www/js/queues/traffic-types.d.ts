@@ -1,4 +1,4 @@
-// The answers of `GET /api/tabmq/traffic/…` (src/management/page/traffic.rs). Times are in ms since the Unix epoch.
+// The answers of `GET /api/tabmq/traffic/…` (src/queues/management/page/traffic.rs). Times are in ms since the Unix epoch.
 import type { DeathReason, TraceEvent } from '../../sdk/amqp.js'
 
 /** A string, or the bytes of one that is not UTF-8. */
@@ -7,7 +7,7 @@ export type Text = string | { base64: string }
 /** `type` is AMQP's, such as `longstr` or `long`. Floats and numbers of 64 bits are strings. */
 export type Header = [name: Text, type: string, value: unknown]
 
-/** A message without loss (src/management/messages/exact.rs). */
+/** A message without loss (src/queues/management/messages/exact.rs). */
 export interface Exact {
   id: number
   exchange: string

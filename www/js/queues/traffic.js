@@ -1,5 +1,5 @@
 // The page's copy of the queue server's recording: the newest messages with their content and their history.
-// The server records while the page is open (src/queues/traffic/), and the copy outlives a restart of the server.
+// The server records while the page is open (src/queues/core/traffic/), and the copy outlives a restart of the server.
 import { server } from './server.js'
 import { Watched, shortenName } from './traffic-watch.js'
 

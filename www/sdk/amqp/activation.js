@@ -28,7 +28,7 @@ export async function activate(queues, link, definitions) {
   if (queues.state === 'running' || queues.state === 'blocked') await host?.serve(queues)
 }
 
-/** The error for a server that has failed while it started. See `Sharing` in src/queue-server. @param {string} reason */
+/** The error for a server that has failed while it started. See `Sharing` in src/queues/server. @param {string} reason */
 export function startError(reason) {
   const [, option, rest] = /^(definitions|guest): (.*)/s.exec(reason) ?? []
   if (!option) return new TabmqStartError(`The queue server has failed: ${reason}`)

@@ -171,7 +171,7 @@ export class Driver {
     this.#take((server, at) => server.request(at, id, method, path, body, words))
   }
 
-  /** See src/queue-web/sink.rs. */
+  /** See src/hosts/queue-web/sink.rs. */
   #sink() {
     const [brokers, clients] = [this.#brokers, this.#clients]
     return {

@@ -84,7 +84,7 @@ export type Incoming = FromRouter | FromHost | (ToHost & { from: string })
 export interface Journal {
   servers: string[]
   tcp?: { ssl: import('../node/ports/tcp.js').Tls; sasl?: import('../index.js').SaslOptions }
-  /** With `tcp`. See `Sharing` in src/queue-server. `isPatient`: it also waits for brokers that it has never reached. */
+  /** With `tcp`. See `Sharing` in src/queues/server. `isPatient`: it also waits for brokers that it has never reached. */
   sharing?: {
     isStandby: boolean
     sessionTimeout: number

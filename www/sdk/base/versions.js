@@ -9,12 +9,12 @@ export const MESSAGES_VERSION = 1
 export const QUEUES_VERSION = 3
 
 /**
- * As in src/queue-server/jobs/frame.rs. A queue server refuses the jobs of any other version, so tabs tell each other theirs.
+ * As in src/queues/server/jobs/frame.rs. A queue server refuses the jobs of any other version, so tabs tell each other theirs.
  * Those of 0.5.0 and 0.6.0 tell none.
  */
 export const JOBS_VERSION = 3
 
-/** As in src/web/indexed_db/migrations.rs. */
+/** As in src/hosts/web/indexed_db/migrations.rs. */
 export const DATABASE_VERSION = 9
 
 /** Tabs share a cluster only if this is equal: each must also be able to open the data when the owner ends. */

@@ -18,7 +18,7 @@ const USED = FAULTS_MAX * NUMBERS
 export const FAULTS_BYTES = 4 * (USED + 1) + FAULTS_MAX * SLOT_BYTES
 
 /**
- * A fault as src/web/host/faults.rs reads it. `id` rises with each one, `key` is that of the API, and `code` that of the error, or 0.
+ * A fault as src/hosts/web/host/faults.rs reads it. `id` rises with each one, `key` is that of the API, and `code` that of the error, or 0.
  * @typedef {import('../index.js').Fault & { id: number, key: number, code: number }} Rule
  * @typedef {{ rule: Rule, slot: number, hitCount: number }} Pending
  * @typedef {import('../index.js').FaultHit} Hit
@@ -153,7 +153,7 @@ const hitAt = (slot, index) => slot * SLOT_BYTES + RULE_BYTES + index * HIT_BYTE
 export const lacksDetails = ({ hitCount, hits }) => hits.length < Math.min(hitCount, DETAILS_MAX)
 
 /**
- * In a broker's worker: what src/web/host/faults.rs asks.
+ * In a broker's worker: what src/hosts/web/host/faults.rs asks.
  * @param {Pick<FaultSlots, 'pending' | 'claim'>} slots
  * @param {number} broker
  * @param {(clientId: string) => boolean} isSpared true for a client that only the faults with its `clientId` hit

@@ -1,7 +1,7 @@
 // The reserve: space that each broker sets aside beside its database, in files of the origin's private file system.
 // They count for the browser's quota, and deleting one frees its share at once, which deleting rows of a database does
 // not. When the quota is reached, the reserve makes room for metadata, for consumers' offsets, and for the records of a
-// deletion. The brokers decide when to release it and when to set it aside again (src/storage/space.rs). Before they
+// deletion. The brokers decide when to release it and when to set it aside again (src/kafka/storage/space.rs). Before they
 // run, the page decides.
 //
 // Chromium's IndexedDB goes by what was free up to 30 s ago, so it would also fill the space of a newer reserve. Files are
@@ -75,7 +75,7 @@ export class Reserve {
   }
 
   /**
-   * Sets the reserve aside again. Only for workers. See `Reserve` in src/web/indexed_db/reserve.rs.
+   * Sets the reserve aside again. Only for workers. See `Reserve` in src/hosts/web/indexed_db/reserve.rs.
    * @returns {Promise<number | null>}
    */
   async setAside() {

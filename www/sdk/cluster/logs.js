@@ -102,7 +102,7 @@ export class Logs {
   /**
    * Deletes the records below `starts` in the replicas of all running brokers.
    * @param {LogStart[]} starts
-   * @param {{ isReset: boolean }} how see `Trim` in src/replica/maintenance/trimming.rs
+   * @param {{ isReset: boolean }} how see `Trim` in src/kafka/replica/maintenance/trimming.rs
    */
   async trim(starts, { isReset }) {
     if (isReset) this.#resetStarts = starts

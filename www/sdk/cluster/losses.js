@@ -1,4 +1,4 @@
-// Keeps the list of lost records in the catalog, where it outlives the damaged logs and brokers. src/replica/maintenance/loss.rs
+// Keeps the list of lost records in the catalog, where it outlives the damaged logs and brokers. src/kafka/replica/maintenance/loss.rs
 // describes the brokers' reports.
 import { allAccepted, covers, lossLines, unaccepted } from '../events/index.js'
 

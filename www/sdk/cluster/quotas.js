@@ -1,4 +1,4 @@
-// Removes the quotas of users and clients. The admin client has no calls for them, so src/web/frames.rs makes the requests.
+// Removes the quotas of users and clients. The admin client has no calls for them, so src/hosts/web/frames.rs makes the requests.
 import { quotasRemoval, quotasRequest } from '../tabmq.js'
 import { KafkaJSConnectionError } from '../base/index.js'
 

@@ -2,9 +2,9 @@
 /** @import { GroupEntry } from './manifest.js' */
 /** @import { Log } from './room.js' */
 
-/** Of each broker: see src/storage/folder/reserve.rs. A full one needs as much again to take records. */
+/** Of each broker: see src/kafka/storage/folder/reserve.rs. A full one needs as much again to take records. */
 const RESERVE_BYTES = 2 << 20
-/** Beyond this the index is written anew: see src/storage/folder/index.rs. */
+/** Beyond this the index is written anew: see src/kafka/storage/folder/index.rs. */
 const INDEX_SLACK_BYTES = 1 << 20
 /** What a broker stores beside the records, in bytes, measured and rounded up. A file's last block counts whole. */
 const EACH = { restore: 64 << 10, topic: 1500, partition: 100, file: 4500, batch: 24, indexEntry: 90, commit: 100 }

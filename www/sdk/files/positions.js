@@ -1,4 +1,4 @@
-// How far the queues with `x-kafka-topic` have read their topics. src/files/positions.rs reads and writes their records.
+// How far the queues with `x-kafka-topic` have read their topics. src/kafka/files/positions.rs reads and writes their records.
 import { queuePositions } from '../tabmq.js'
 
 /** `queue`: its id in the journal. @typedef {{ queue: number, topic: string, partition: number, offset: number }} Position */

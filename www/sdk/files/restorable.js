@@ -8,7 +8,7 @@ import { checkRoom, tooLarge } from './room.js'
 /** @typedef {Record<string, string>} Configs */
 
 const RESERVED = ['__cluster_metadata', '__consumer_offsets', '__transaction_state', '__share_group_state']
-/** Those of src/controller/limits.rs. The controller can't be asked, because it counts what the reset will delete. */
+/** Those of src/kafka/controller/limits.rs. The controller can't be asked, because it counts what the reset will delete. */
 const LIMITS = { topics: 20_000, 'partitions of a topic': 10_000, 'replicas of partitions': 60_000 }
 
 /** @param {Cluster} cluster */

@@ -10,9 +10,9 @@ import { countBelow, piecesOf } from './segments.js'
 /** @typedef {{ topic: string, partition: number, copies: number, bytes: number, batches: number }} Log */
 /** @typedef {Log & { replicas: number[] }} Placed */
 
-/** What each batch takes beside itself, in bytes: see src/log/seal.rs. */
+/** What each batch takes beside itself, in bytes: see src/kafka/log/seal.rs. */
 const SEAL_BYTES = 4
-/** What each write takes of a broker's memory, in bytes: see src/storage/bounded.rs. */
+/** What each write takes of a broker's memory, in bytes: see src/kafka/storage/bounded.rs. */
 const CHUNK_BYTES = 104
 
 /**

@@ -1,4 +1,4 @@
-// The .log files of a partition: their paths, and calls to src/web/log_files.rs, which reads their contents.
+// The .log files of a partition: their paths, and calls to src/hosts/web/log_files.rs, which reads their contents.
 import { logExtent, logPartEnds } from '../tabmq.js'
 
 /** @typedef {import('../zip/format.js').Readable} Readable */

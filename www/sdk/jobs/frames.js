@@ -1,4 +1,4 @@
-// The frames of src/queue-server/jobs/frame.rs.
+// The frames of src/queues/server/jobs/frame.rs.
 
 const LENGTHS_BYTES = 8
 

@@ -53,7 +53,7 @@ export async function checkPlatform(storage) {
   })
 }
 
-/** The default of `memoryBytes`: see src/web/host/store.rs. @type {(brokers: number) => number} */
+/** The default of `memoryBytes`: see src/hosts/web/host/store.rs. @type {(brokers: number) => number} */
 export const defaultMemoryBytes = () => 3 * 2 ** 30
 
 /** The storage that this origin uses, and the browser's quota for it, in bytes. */

@@ -1,4 +1,4 @@
-// Finds a form of a topic that a cluster accepts. src/files/journal/negotiation.rs decides what to try.
+// Finds a form of a topic that a cluster accepts. src/kafka/files/journal/negotiation.rs decides what to try.
 import { TopicNegotiation } from '../tabmq.js'
 
 /** The errors for a config or a replication factor that a cluster does not know or allow. */

@@ -1,5 +1,5 @@
 // Reads the databases of a cluster's brokers in whichever version they have, without writing or upgrading anything.
-// src/web/indexed_db/rows.rs and turns.rs describe the keys.
+// src/hosts/web/indexed_db/rows.rs and turns.rs describe the keys.
 import { DATABASE_VERSION, KafkaJSNonRetriableError, coded } from '../base/index.js'
 import { within } from '../platform/index.js'
 import { joined } from '../files/index.js'

@@ -1,4 +1,4 @@
-// Writes the readable data of a closed cluster into a snapshot. src/salvage/ parses the stored bytes.
+// Writes the readable data of a closed cluster into a snapshot. src/kafka/salvage/ parses the stored bytes.
 import { salvageStored } from '../tabmq.js'
 import { JOURNAL_TOPIC, TabmqOptionError, abortSignal, anything, breaks, check, coded, func } from '../base/index.js'
 import { openModule, readFolder, storageRule } from '../platform/index.js'

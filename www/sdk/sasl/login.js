@@ -1,4 +1,4 @@
-// Moves the bytes of a connection through its login, which is src/sasl/client/. When a login has succeeded and the
+// Moves the bytes of a connection through its login, which is src/kafka/sasl/client/. When a login has succeeded and the
 // session has no limit, the bytes bypass the wasm.
 import { KafkaJSSASLAuthenticationError } from '../base/index.js'
 import { clientPort } from '../net/index.js'

@@ -120,7 +120,7 @@ export class QueueRouter {
   }
 
   /**
-   * Asks the server for its progress (src/queue-server/progress.rs). Undefined if no tab has opened the queues.
+   * Asks the server for its progress (src/queues/server/progress.rs). Undefined if no tab has opened the queues.
    * @param {Pick<import('../waits/progress.js').Question, 'topic' | 'exchange'>} target
    * @returns {Promise<import('../amqp/messages.js').ApiResponse | undefined>}
    */
@@ -159,7 +159,7 @@ export class QueueRouter {
   }
 
   /**
-   * Lets the server delete all messages (src/queue-server/emptying.rs). One that a test has killed is started first.
+   * Lets the server delete all messages (src/queues/server/emptying.rs). One that a test has killed is started first.
    * @param {import('../messages.js').LogStart[]} starts
    */
   async empty(starts) {

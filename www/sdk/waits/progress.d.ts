@@ -41,7 +41,7 @@ export interface Answer {
   queues?: import('../amqp/messages.js').ApiResponse
 }
 
-// Kafka: see src/broker/progress/.
+// Kafka: see src/kafka/broker/progress/.
 
 export interface BrokerProgress {
   id: number
@@ -71,7 +71,7 @@ export interface Log {
   start: number
   end: number
   readers: Reader[]
-  /** See src/share/progress.rs. */
+  /** See src/kafka/share/progress.rs. */
   shares: { group: string; start: number; hasBegun: boolean; readCommitted: boolean; members: string[] }[]
 }
 
@@ -142,7 +142,7 @@ export interface GroupClient {
   topics: { name: string; partitions: number[] }[]
 }
 
-// The queues: see src/queue-server/progress.rs and src/queues/calls/progress.rs.
+// The queues: see src/queues/server/progress.rs and src/queues/core/calls/progress.rs.
 
 export interface ServerProgress {
   startedAt: number

@@ -1,4 +1,4 @@
-// Which Kafka clients have written which records, as the running brokers report it (src/broker/senders.rs). A real Kafka
+// Which Kafka clients have written which records, as the running brokers report it (src/kafka/broker/senders.rs). A real Kafka
 // cluster and the Lab report nothing.
 import { app } from '../../app.js'
 

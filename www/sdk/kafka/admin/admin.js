@@ -44,7 +44,7 @@ const EVENTS = eventNames('admin', /** @type {const} */ (['CONNECT', 'DISCONNECT
  * @typedef {import('../../index.js').OngoingReassignment} OngoingReassignment
  */
 /**
- * The results of the Rust client that this file converts. All others are returned as they are (src/web/admin.rs).
+ * The results of the Rust client that this file converts. All others are returned as they are (src/hosts/web/admin.rs).
  * @typedef {Object} Answers
  * @property {import('../../index.js').TopicDescription[]} fetchTopicMetadata
  * @property {[topic: string, partition: number, bytes: number][]} describeLogDirs

@@ -1,5 +1,5 @@
 // Packs records for the Rust clients, and unpacks records from them: all bytes in one array, all numbers in another.
-// src/web/packed.rs has the other side, and describes the layout.
+// src/hosts/web/packed.rs has the other side, and describes the layout.
 import {
   TabmqOptionError,
   Value,

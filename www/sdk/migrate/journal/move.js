@@ -1,6 +1,6 @@
 // Gives the target's journal the state of the source's.
 //
-// 1. A marker keeps queue servers away (src/files/journal/marker.rs). Each run has its own, and deletes those of earlier
+// 1. A marker keeps queue servers away (src/kafka/files/journal/marker.rs). Each run has its own, and deletes those of earlier
 //    runs, so a run that was only suspended notices its successor. The leader refuses its writes, too.
 // 2. The copier appends the source's records. If a live source has deleted some meanwhile, the source's next state is
 //    taken, which has them again at later offsets or no longer needs them.

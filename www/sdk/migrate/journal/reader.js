@@ -1,4 +1,4 @@
-// Reads a journal into an index of its state (src/files/journal/index.rs), while a queue server may write to it.
+// Reads a journal into an index of its state (src/kafka/files/journal/index.rs), while a queue server may write to it.
 //
 // A server writes live records again at the end of the log, and then deletes the log's beginning. Compaction removes
 // records, too. What was read is a state that the journal really had if

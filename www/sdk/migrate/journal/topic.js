@@ -1,4 +1,4 @@
-// The journal's topic on the target. src/files/journal/topic.rs defines its configs, for the queue server too.
+// The journal's topic on the target. src/kafka/files/journal/topic.rs defines its configs, for the queue server too.
 import { TopicNegotiation, checkJournalTopic } from '../../tabmq.js'
 import { ConfigResourceTypes, JOURNAL_TOPIC } from '../../base/index.js'
 import { entriesOf, negotiate, topicSpecOf } from '../../remote/index.js'
@@ -8,7 +8,7 @@ import { withAdmin } from '../admins.js'
 const DURABILITY = /^(cleanup\.policy|retention\..*|min\.insync\.replicas)$/
 /** The group of the servers with `--journal`, and the transactional id of all servers. */
 const SERVERS = 'tabmq-queues'
-/** A server that is no member of the group has this transaction timeout (src/queue-server/journal/identity.rs). */
+/** A server that is no member of the group has this transaction timeout (src/queues/server/journal/identity.rs). */
 const OUTSIDER_TIMEOUT_MS = 1000
 
 /**

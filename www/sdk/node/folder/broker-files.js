@@ -1,4 +1,4 @@
-// The files of a broker's folder, for the storage in its wasm. `Files` in src/storage/folder/files.rs describes each call.
+// The files of a broker's folder, for the storage in its wasm. `Files` in src/kafka/storage/folder/files.rs describes each call.
 import fs from 'node:fs'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'

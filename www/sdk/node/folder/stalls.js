@@ -3,7 +3,7 @@
 import { because, coded } from '../../base/index.js'
 import { pendingCall } from './lease.js'
 
-/** As in src/web/host/failures.rs. */
+/** As in src/hosts/web/host/failures.rs. */
 const STALL_SECONDS = 5
 
 export class Stalls {

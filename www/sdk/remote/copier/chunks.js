@@ -1,4 +1,4 @@
-// Reads committed records as batches for the target, and appends them. src/files/copy/packing.rs builds the batches.
+// Reads committed records as batches for the target, and appends them. src/kafka/files/copy/packing.rs builds the batches.
 import { CompressionTypes, INT_MAX } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 import { decodeBatches } from '../../kafka/index.js'

@@ -1,7 +1,7 @@
 // Copies one partition into a partition that nobody else writes to, so that no consumer ever sees a record twice.
 //
 // It uses no transactions, because `read_uncommitted` would show an aborted one. Each batch has its target offset as its
-// sequence number, and all runs have the same producer id (`Writes` in src/client/copier/calls.rs). So the leader refuses
+// sequence number, and all runs have the same producer id (`Writes` in src/kafka/client/copier/calls.rs). So the leader refuses
 // a batch if another run, or a killed run's request, has been faster. This run then finds its position again.
 import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { asking } from '../../platform/index.js'

@@ -1,5 +1,5 @@
 // Reads the source's journal and topics. Nothing is consumed: the journal is fetched once into a private file, from which
-// src/queues/export.rs takes each queue's messages.
+// src/queues/core/export.rs takes each queue's messages.
 import { randomUUID } from 'node:crypto'
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,7 +14,7 @@ import { TEMP_VARIABLE } from '../temporary-folder.js'
 const PASSES_MAX = 5
 /** The journal's `delete.retention.ms`: after so long, the record of an ack may be gone. */
 const TOMBSTONES_KEPT_MS = 120_000
-/** The flags of src/queue-server/export.rs. */
+/** The flags of src/queues/server/export.rs. */
 const [IS_PERSISTENT, HAS_MORE_KEYS, HAS_OTHER_USER, HAS_OPENWIRE_BODY, LACKS_JOB_FILES, LOSES_SECTIONS] = [
   1, 2, 4, 8, 16, 32,
 ]

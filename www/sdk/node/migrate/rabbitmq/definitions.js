@@ -1,8 +1,8 @@
-// The source's definitions: from the JSON of src/management/migration.rs to the form that the other files use.
+// The source's definitions: from the JSON of src/queues/management/migration.rs to the form that the other files use.
 import { createHash } from 'node:crypto'
 
 /**
- * `Exact` values are those of src/management/messages/exact.rs.
+ * `Exact` values are those of src/queues/management/messages/exact.rs.
  * @typedef {string | { base64: string }} ExactText
  * @typedef {[ExactText, string, unknown][]} ExactTable
  * @typedef {{ typed: Record<string, unknown>, plain: Record<string, unknown> }} Arguments for amqplib, and as JSON has them

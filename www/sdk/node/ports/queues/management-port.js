@@ -141,7 +141,7 @@ export class ManagementPort {
     return answer.status === 200 && JSON.parse(answer.body).tags.includes('administrator')
   }
 
-  /** What only this process knows, for src/management/request/host.rs. */
+  /** What only this process knows, for src/queues/management/request/host.rs. */
   #host() {
     const node = {
       os_pid: String(process.pid),

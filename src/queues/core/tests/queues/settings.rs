@@ -167,7 +167,7 @@ fn name_of(setting: &str) -> &str {
 /// The settings of queues, exchanges, bindings and consumers in the docs, with or without an effect. The protocols' tests have
 /// `no-local` and the arguments of JMS subscriptions.
 fn documented(has_effect: bool) -> Vec<&'static str> {
-    let rows = include_str!("../../../../docs/reference/settings.md")
+    let rows = include_str!("../../../../../docs/reference/settings.md")
         .lines()
         .map(|line| Vec::from_iter(line.split('|').map(str::trim)));
     let names: Vec<_> = rows
@@ -288,7 +288,7 @@ fn a_flood_of_unknown_arguments_is_cut_off_and_hides_no_other_warning() {
 
 #[test]
 fn each_policy_key_applies_to_the_queue_types_that_rabbitmq_has_answered() {
-    let answers = include_str!("../../../../tests/clients/rabbitmq/answers.txt");
+    let answers = include_str!("../../../../../tests/clients/rabbitmq/answers.txt");
     let lines = answers.lines().skip_while(|line| !line.ends_with("that take each policy key")).skip(1);
     let lines = Vec::from_iter(lines.map_while(|line| line.split_once(": 201 ")));
     assert!(lines.len() > 20);

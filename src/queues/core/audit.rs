@@ -189,7 +189,7 @@ mod tests {
     #[test]
     fn the_docs_have_the_table() {
         for title in ["AMQP", "Definitions", "STOMP", "OpenWire"] {
-            let path = format!("{}/../../docs/reference/settings.md", env!("CARGO_MANIFEST_DIR"));
+            let path = format!("{}/../../../docs/reference/settings.md", env!("CARGO_MANIFEST_DIR"));
             let text = std::fs::read_to_string(&path).unwrap();
             let section = text.find(&format!("\n## {title}\n")).unwrap();
             let (before, rest) = text.split_at(section + text[section..].find(HEAD).unwrap() + HEAD.len());

@@ -6,7 +6,7 @@ fn verdict(pattern: &str, name: &str) -> Result<bool, Invalid> {
 
 #[test]
 fn patterns_are_refused_and_match_as_in_re2j() {
-    let verdicts = std::fs::read_to_string("../../tests/vectors/patterns/verdicts.txt").unwrap();
+    let verdicts = std::fs::read_to_string("../../../tests/vectors/patterns/verdicts.txt").unwrap();
     let mut lines = verdicts.lines();
     let names: Vec<String> =
         lines.next().unwrap().split('|').map(|name| name.replace("<LF>", "\n")).collect();
