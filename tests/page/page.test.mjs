@@ -6,7 +6,7 @@ import { unzipSync, zipSync } from 'fflate'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, goTo, openPage, picture, ready, says } from '../support/page.mjs'
 import { withOneBroker } from './one-broker.mjs'
-import { add } from './views/queue-tools.mjs'
+import { add } from './views/queues/queue-tools.mjs'
 
 /** @param {import('playwright-core').Page} page */
 const consumed = async (page) => {

@@ -8,7 +8,7 @@ import { defer, fromRoot, openChromium, startSite } from '../support/browser.mjs
 import { openPage, says } from '../support/page.mjs'
 import { wording } from './lab/tools.mjs'
 import { withOneBroker } from './one-broker.mjs'
-import { visit } from './views/message-tools.mjs'
+import { visit } from './views/messages/message-tools.mjs'
 
 const SCRIPTS = { queues: 'amqp.js', registry: 'registry.js' }
 

@@ -7,7 +7,7 @@ import { startKafka } from '../support/apache.mjs'
 import { gateway, open } from '../support/node.mjs'
 import { defer, openChromium } from '../support/browser.mjs'
 import { goTo, picture, ready, says, violations } from '../support/page.mjs'
-import { addInApp } from './views/queue-tools.mjs'
+import { addInApp } from './views/queues/queue-tools.mjs'
 
 const topic = 'orders'
 

@@ -8,7 +8,7 @@ import { folderWith, kafka } from '../package/node/compose/tools.mjs'
 import { kafkajs, tabmq } from '../support/node.mjs'
 import { openChromium, temporaryProfile, until } from '../support/browser.mjs'
 import { goTo, picture, ready, says, violations } from '../support/page.mjs'
-import { add, addInApp, holds, running, send } from './views/queue-tools.mjs'
+import { add, addInApp, holds, running, send } from './views/queues/queue-tools.mjs'
 
 test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and kills brokers', async (t) => {
   const { printed } = tabmq(t, '--port', '0', '--brokers', '3', '--ui')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { Peer } from '../clients/amqp1/peer.mjs'
 import { showMessage, symbol, ulong } from '../clients/amqp1/values.mjs'
-import { client } from '../package/node/queue-tools.mjs'
+import { client } from '../package/node/ports/queue-tools.mjs'
 import { defer } from '../support/node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

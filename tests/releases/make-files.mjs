@@ -10,7 +10,7 @@ import { seal } from '../../www/js/setups/scenario.js'
 import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { saved, visit } from '../page/lab/tools.mjs'
 import { services, storedRows } from '../page/services.mjs'
-import { linkIsOpen } from '../page/views/exported.mjs'
+import { linkIsOpen } from '../page/views/services/exported.mjs'
 import { becomes, closeDialogs, goTo, ready, says, wholeLinkMadeIn } from '../support/page.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */

@@ -1,6 +1,6 @@
 // Queues with each kind of record of `__queues`. `fillQueues` runs with a release, `checkQueues` with this build.
 import assert from 'node:assert/strict'
-import { GUEST, client } from '../package/node/queue-tools.mjs'
+import { GUEST, client } from '../package/node/ports/queue-tools.mjs'
 import { defer, sendTo, until } from '../support/node.mjs'
 import { Stomp } from '../support/stomp.mjs'
 

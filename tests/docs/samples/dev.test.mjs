@@ -50,7 +50,7 @@ test("the lessons' guide names each Kafka command, field and figure of the edito
   assert.deepEqual(missing, [])
 })
 
-// tests/page/views/handlers.test.mjs runs that preset, and the page's first sample.
+// tests/page/views/services/handlers.test.mjs runs that preset, and the page's first sample.
 test("the sample of a join is its preset's handler", async () => {
   await setLanguage('en')
   const { services } = systemsOf('kafka').find(({ id }) => id === 'join').scenario

@@ -19,7 +19,7 @@ import {
 } from '../../clients/amqp1/values.mjs'
 import { defer, open, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
-import { run } from '../node/run-tool.mjs'
+import { run } from '../node/cli/run-tool.mjs'
 import { warningsOf } from '../options/tools.mjs'
 import { ONE_BROKER, channelOf, counts, get } from './tools.mjs'
 

@@ -9,7 +9,7 @@ import { connectKafka } from '../../../dist/sdk/node.js'
 import { recordsOf } from '../../support/contents.mjs'
 import { PATIENT, defer, kafkajs, open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { channelOf, counts, openShop, publish } from '../amqp/tools.mjs'
-import { scratch } from '../node/folder-tools.mjs'
+import { scratch } from '../node/folders/folder-tools.mjs'
 
 const ALONE = { brokers: 1, config: {} }
 const SEEDED = Array.from({ length: 20 }, (_, n) => `order ${n}`)

@@ -8,8 +8,8 @@ import { connectKafka, salvage } from '../../../dist/sdk/node.js'
 import { NOTHING, contentsOf } from '../../support/contents.mjs'
 import { defer, open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { channelOf, counts, drain, numbers, publish } from '../amqp/tools.mjs'
-import { filesIn, scratch, valuesOf } from '../node/folder-tools.mjs'
-import { client, serving } from '../node/queue-tools.mjs'
+import { filesIn, scratch, valuesOf } from '../node/folders/folder-tools.mjs'
+import { client, serving } from '../node/ports/queue-tools.mjs'
 
 const ONE = { brokers: 1, config: {} }
 

@@ -11,7 +11,7 @@ import { contentsOf } from '../../support/contents.mjs'
 import { fromRoot, open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { seeded } from '../../support/seeded.mjs'
 import { channelOf, counts, drain, numbers, publish } from '../amqp/tools.mjs'
-import { contentsOf as bytesIn, filesIn, scratch } from '../node/folder-tools.mjs'
+import { contentsOf as bytesIn, filesIn, scratch } from '../node/folders/folder-tools.mjs'
 import { flipped, isListed, recordsIn, valuesIn } from './tools.mjs'
 
 const ONE = { brokers: 1, config: {} }

@@ -8,7 +8,7 @@ import { migrate, salvage } from '../../../dist/sdk/node.js'
 import { NOTHING, contentsOf, recordsOf } from '../../support/contents.mjs'
 import { fromRoot, sendTo } from '../../support/node.mjs'
 import { flipped } from '../files/tools.mjs'
-import { contentsOf as bytesIn, scratch } from '../node/folder-tools.mjs'
+import { contentsOf as bytesIn, scratch } from '../node/folders/folder-tools.mjs'
 import { side } from './clusters.mjs'
 import { TMPDIR, inProcess, openOne, temporaryFolders, valuesIn } from './source-tools.mjs'
 
@@ -146,7 +146,7 @@ test('a temporary disk that is too small, or fills up, is named', async (t) => {
   const cluster = await shop(t)
   for (let sent = 0; sent < 4; sent++) await sendTo(cluster.kafka().producer(), 'orders', 'x'.repeat(900_000))
   const from = saved(t, await cluster.snapshot())
-  const NODE_OPTIONS = `--require ${JSON.stringify(fromRoot('tests/package/node/small-disk.cjs'))}`
+  const NODE_OPTIONS = `--require ${JSON.stringify(fromRoot('tests/package/node/folders/small-disk.cjs'))}`
   const { closed, printed } = inProcess(
     t,
     async ({ createCluster, migrate }, from) => {

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { connectKafka, decodeBatches, salvage } from '../../../dist/sdk/node.js'
 import { certificate } from '../../support/certificates.mjs'
 import { defer, freePorts, gateway, open, sendTo, tabmq, until } from '../../support/node.mjs'
-import { scratch } from '../node/folder-tools.mjs'
+import { scratch } from '../node/folders/folder-tools.mjs'
 import { configsOf } from './tools.mjs'
 
 test('options of clients', { timeout: 240_000 }, async (t) => {

@@ -7,7 +7,7 @@ import { openChromium, startSite } from '../../support/browser.mjs'
 import { defer, gateway, open, socketTo, tabmq, until } from '../../support/node.mjs'
 import { EXCHANGED, bodiesOf, exchange } from '../../support/pages/queues/stompjs.js'
 import { Stomp } from '../../support/stomp.mjs'
-import { takenPort } from '../node/queue-tools.mjs'
+import { takenPort } from '../node/ports/queue-tools.mjs'
 import { ONE_BROKER, over, statusOf, stompjs } from './tools.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

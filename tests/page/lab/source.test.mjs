@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MOTION, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, goTo, ready, says } from '../../support/page.mjs'
-import { add } from '../views/queue-tools.mjs'
+import { add } from '../views/queues/queue-tools.mjs'
 
 test('all views show a run of the Lab', { timeout: 180_000 }, async (t) => {
   const site = await startSite(t)

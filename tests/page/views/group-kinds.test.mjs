@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
-import { add } from './queue-tools.mjs'
+import { add } from './queues/queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

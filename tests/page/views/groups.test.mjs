@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { openChromium, shareRenderer, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
-import { add, submit } from './queue-tools.mjs'
+import { add, submit } from './queues/queue-tools.mjs'
 
 shareRenderer('kafka')
 

@@ -17,8 +17,8 @@ import {
   violations,
   wholeLinkMadeIn,
 } from '../../support/page.mjs'
-import { linkIsOpen, linkMadeIn, runProgram, savedBy, startBroker } from './exported.mjs'
-import { startApp } from './message-tools.mjs'
+import { linkIsOpen, linkMadeIn, runProgram, savedBy, startBroker } from './services/exported.mjs'
+import { startApp } from './messages/message-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CHANNEL_CLOSED, publish } from '../../../package/amqp/tools.mjs'
-import { client, fileOf } from '../../../package/node/queue-tools.mjs'
-import { killRepeatedly, server } from '../../../package/node/standby-tools.mjs'
+import { client, fileOf } from '../../../package/node/ports/queue-tools.mjs'
+import { killRepeatedly, server } from '../../../package/node/folders/standby-tools.mjs'
 import { startManagedKafka } from '../../../support/apache.mjs'
 import { until } from '../../../support/node.mjs'
 

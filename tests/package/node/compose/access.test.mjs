@@ -10,7 +10,7 @@ import { queueAccess } from '../../../../www/sdk/node/access.js'
 import { checkUnused } from '../../../../www/sdk/node/ports/bind.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { defer, fetchRequest, kafkajs, open, sendTo, socketTo, tabmq, until } from '../../../support/node.mjs'
-import { client, takenPort } from '../queue-tools.mjs'
+import { client, takenPort } from '../ports/queue-tools.mjs'
 import { GETS_IN, askingAt, call, hex, start } from './access-tools.mjs'
 import { folderWith, kafka, withServices } from './tools.mjs'
 

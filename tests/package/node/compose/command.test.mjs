@@ -10,7 +10,7 @@ import { certificate } from '../../../support/certificates.mjs'
 import { defer, freePorts, kafkajs, sendTo, tabmq, until } from '../../../support/node.mjs'
 import { Stomp } from '../../../support/stomp.mjs'
 import { configsOf } from '../../options/tools.mjs'
-import { client, takenPort } from '../queue-tools.mjs'
+import { client, takenPort } from '../ports/queue-tools.mjs'
 import { folderWith, kafka } from './tools.mjs'
 
 /** Runs the command until it has printed everything. @param {import('node:test').TestContext} t @param {string[]} flags */

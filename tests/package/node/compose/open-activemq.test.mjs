@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { queueAccess } from '../../../../www/sdk/node/access.js'
 import { defer, until } from '../../../support/node.mjs'
 import { Stomp } from '../../../support/stomp.mjs'
-import { client } from '../queue-tools.mjs'
+import { client } from '../ports/queue-tools.mjs'
 import { GETS_IN, call, start } from './access-tools.mjs'
 import { folderWith, kafka, withServices } from './tools.mjs'
 

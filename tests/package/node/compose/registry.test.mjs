@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { registryAccess } from '../../../../www/sdk/node/access.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { freePorts, until } from '../../../support/node.mjs'
-import { takenPort } from '../queue-tools.mjs'
+import { takenPort } from '../ports/queue-tools.mjs'
 import { call, start } from './access-tools.mjs'
 import { folderWith, kafka, withServices } from './tools.mjs'
 

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { configRefusal, initSync } from '../../../../dist/sdk/tabmq.js'
 import { planOf } from '../../../../www/sdk/node/config/plan.js'
 import { fromRoot } from '../../../support/node.mjs'
-import { scratch } from '../folder-tools.mjs'
+import { scratch } from '../folders/folder-tools.mjs'
 
 initSync({ module: readFileSync(fromRoot('dist/sdk/tabmq_bg.wasm')) })
 

@@ -4,7 +4,7 @@ import amqplib from 'amqplib'
 import { countDeliveries } from '../../../clients/versions/rabbitmq-cases.mjs'
 import { sendTomorrow } from '../../../clients/versions/kafka-cases.mjs'
 import { tabmq, until } from '../../../support/node.mjs'
-import { valuesOf } from '../folder-tools.mjs'
+import { valuesOf } from '../folders/folder-tools.mjs'
 import { folderWith } from './tools.mjs'
 
 /** @typedef {import('../../../../dist/sdk/node.js').Cluster} Cluster */

@@ -9,7 +9,7 @@ import { kafkaVersionIn, rabbitmqVersionIn } from '../../../../www/sdk/node/conf
 import { clientOf, sendTomorrow } from '../../../clients/versions/kafka-cases.mjs'
 import { countDeliveries } from '../../../clients/versions/rabbitmq-cases.mjs'
 import { defer, open, socketTo, tabmq, until } from '../../../support/node.mjs'
-import { scratch } from '../folder-tools.mjs'
+import { scratch } from '../folders/folder-tools.mjs'
 import { withServices } from './tools.mjs'
 import { LARGE_BODY, checkDataOfVersion3, fillAsVersion3, started, withChannel } from './version-tools.mjs'
 
